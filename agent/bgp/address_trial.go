@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -25,7 +26,7 @@ func (a *Announcer) TryScripts(ctx context.Context, name string, scripts []strin
 		candidate := a.inForce.AnycastAddresses[name]
 		a.passing.Unlock()
 
-		if len(without(scripts, candidate.TrackScripts)) == 0 {
+		if len(sets.Difference(scripts, candidate.TrackScripts)) == 0 {
 			return "", false
 		}
 
@@ -90,9 +91,9 @@ func (a *Announcer) lostRoute(current, candidate spec.AnycastAddress, reachable 
 	}
 
 	established := func(name string) bool { return peers[name].State == spec.PeerEstablished }
-	dropsWorkingPeer := slices.ContainsFunc(without(current.Peers, candidate.Peers), established)
+	dropsWorkingPeer := slices.ContainsFunc(sets.Difference(current.Peers, candidate.Peers), established)
 	if dropsWorkingPeer {
-		for _, name := range without(candidate.Peers, current.Peers) {
+		for _, name := range sets.Difference(candidate.Peers, current.Peers) {
 			if is, exists := peers[name]; exists && !established(name) {
 				return fmt.Sprintf("BGP peer %s: %s", name, is.Reason), is.State == spec.PeerConnecting
 			}
@@ -103,12 +104,12 @@ func (a *Announcer) lostRoute(current, candidate spec.AnycastAddress, reachable 
 
 // failingTracker reports a script or virtual server that only the candidate depends on, and that does not pass.
 func (a *Announcer) failingTracker(current, candidate spec.AnycastAddress) (reason string, pending bool) {
-	newScripts := without(candidate.TrackScripts, current.TrackScripts)
+	newScripts := sets.Difference(candidate.TrackScripts, current.TrackScripts)
 	if reason, pending := failingScript(newScripts, a.Scripts.Scripts()); reason != "" {
 		return reason, pending
 	}
 
-	for _, name := range without(candidate.TrackVirtualServers, current.TrackVirtualServers) {
+	for _, name := range sets.Difference(candidate.TrackVirtualServers, current.TrackVirtualServers) {
 		if up, known := a.Services.Service(name); !up {
 			return fmt.Sprintf("virtual server %s is down; if this apply creates its real servers, list them in depends_on or apply again", name), !known
 		}
@@ -125,9 +126,4 @@ func (a *Announcer) failingTracker(current, candidate spec.AnycastAddress) (reas
 		}
 	}
 	return "", false
-}
-
-// without returns the elements of all that are not in other.
-func without[T comparable](all, other []T) []T {
-	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return slices.Contains(other, v) })
 }

@@ -2,10 +2,10 @@ package daemon
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/process"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 )
 
 // replacement is the evidence that another program has replaced the agent on this host. The ledgers outlive the agent, so
@@ -82,7 +82,7 @@ type ledgerView struct {
 // Entries implements link.Ledger.
 func (l ledgerView) Entries() ([]link.ClaimedAddress, error) {
 	all, err := l.Ledger.Entries()
-	return slices.DeleteFunc(all, func(a link.ClaimedAddress) bool { return slices.Contains(l.hidden, a) }), err
+	return sets.Difference(all, l.hidden), err
 }
 
 // Forget implements link.Ledger.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -170,8 +171,8 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 	for i, p := range v.VirtualAddresses {
 		mine[i] = p.Addr()
 	}
-	extra := missingFrom(mine, a.Addresses)
-	missing := missingFrom(a.Addresses, mine)
+	extra := sets.Difference(a.Addresses, mine)
+	missing := sets.Difference(mine, a.Addresses)
 	if len(extra)+len(missing) > 0 || len(mine) != len(a.Addresses) {
 		x.todo(v.at.find("virtual_ipaddress"), "%s the addresses %s, %s %s: keepalived up to 2.3.2 drops adverts with another list, and both are active",
 			who, listed(a.Addresses), and, listed(mine))

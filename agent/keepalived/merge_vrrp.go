@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -106,11 +107,11 @@ func (r *router) merge(directors int) {
 // mergeAddresses takes the union of the members' addresses, and adds a TODO if they differ.
 func (r *router) mergeAddresses() {
 	for _, m := range r.members[1:] {
-		if missing := missingFrom(m.VirtualAddresses, r.VirtualAddresses); len(missing) > 0 {
+		if missing := sets.Difference(r.VirtualAddresses, m.VirtualAddresses); len(missing) > 0 {
 			r.todo(m.at, "%s lacks %s, which others have: all directors get it; keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right",
 				m.director, join(missing))
 		}
-		if more := missingFrom(r.VirtualAddresses, m.VirtualAddresses); len(more) > 0 {
+		if more := sets.Difference(m.VirtualAddresses, r.VirtualAddresses); len(more) > 0 {
 			r.todo(m.at, "only %s has %s: all directors get it; keepalived up to 2.3.2 drops adverts with another list, and then two are active; decide which addresses are right",
 				m.director, join(more))
 			r.VirtualAddresses = append(slices.Clone(r.VirtualAddresses), more...)
@@ -153,18 +154,6 @@ func (r *router) mergeExcluded(m member) {
 		r.todo(m.at, "only %s has %s: all directors get it", m.director, x.Address)
 		r.ExcludedAddresses = append(slices.Clone(r.ExcludedAddresses), x)
 	}
-}
-
-// missingFrom returns the elements of other that are not in list.
-func missingFrom[T comparable](list, other []T) []T {
-	var missing []T
-	has := setOf(list)
-	for _, one := range other {
-		if !has[one] {
-			missing = append(missing, one)
-		}
-	}
-	return missing
 }
 
 func join[T fmt.Stringer](list []T) string {

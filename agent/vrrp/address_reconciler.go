@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -297,9 +298,9 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 		w = &desired{}
 	}
 
-	gone := without(state.addresses, w.addresses)
-	routes := without(state.routes, w.routes)
-	rules := without(state.rules, w.rules)
+	gone := sets.Difference(state.addresses, w.addresses)
+	routes := sets.Difference(state.routes, w.routes)
+	rules := sets.Difference(state.rules, w.rules)
 	if len(gone) == 0 && len(routes) == 0 && len(rules) == 0 {
 		c.attempted(removeUnwanted, nil)
 		state.removeRetry = time.Time{}
@@ -330,9 +331,9 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 		return false
 	}
 
-	state.addresses = without(state.addresses, gone)
-	state.routes = without(state.routes, routes)
-	state.rules = without(state.rules, rules)
+	state.addresses = sets.Difference(state.addresses, gone)
+	state.routes = sets.Difference(state.routes, routes)
+	state.rules = sets.Difference(state.rules, rules)
 	return true
 }
 
@@ -472,9 +473,9 @@ func (a *addressReconciler) addMissing(clients map[client]*desired) {
 // addedMissing records which addresses of a client were missing, and adds its routes. Missing addresses are announced
 // immediately.
 func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, announce []placedVIP, err error) {
-	state.addresses = append(state.addresses, without(w.addresses, state.addresses)...)
-	state.routes = append(state.routes, without(w.routes, state.routes)...)
-	state.rules = append(state.rules, without(w.rules, state.rules)...)
+	state.addresses = append(state.addresses, sets.Difference(w.addresses, state.addresses)...)
+	state.routes = append(state.routes, sets.Difference(w.routes, state.routes)...)
+	state.rules = append(state.rules, sets.Difference(w.rules, state.rules)...)
 	if err != nil {
 		// The client handles the failure.
 		state.forgetAnnouncements()
@@ -501,7 +502,7 @@ func (a *addressReconciler) addedMissing(c client, state *applied, w *desired, a
 	if len(announce) > 0 {
 		state.announceRetry = time.Time{}
 	}
-	state.unannounced = append(without(alsoIn(state.unannounced, w), announce), announce...)
+	state.unannounced = append(sets.Difference(alsoIn(state.unannounced, w), announce), announce...)
 }
 
 func (a *addressReconciler) ensureAddresses(all []placedVIP) (added []placedVIP, err error) {

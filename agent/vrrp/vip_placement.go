@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"net/netip"
-	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -87,25 +87,12 @@ func prefixesOf(list []placedVIP) []netip.Prefix {
 	return all
 }
 
-// without returns the elements of list that are not in other.
-func without[T comparable](list, other []T) []T {
-	if slices.Equal(list, other) {
-		return nil // the usual case, and lists may be long
-	}
-
-	present := make(map[T]bool, len(other))
-	for _, v := range other {
-		present[v] = true
-	}
-	return slices.DeleteFunc(slices.Clone(list), func(v T) bool { return present[v] })
-}
-
 // alsoIn returns the addresses that are also in w.
 func alsoIn(addresses []placedVIP, w *desired) []placedVIP {
 	if w == nil || len(addresses) == 0 {
 		return nil
 	}
-	return without(addresses, without(addresses, w.addresses))
+	return sets.Difference(addresses, sets.Difference(addresses, w.addresses))
 }
 
 func addrs(prefixes []netip.Prefix) []netip.Addr {

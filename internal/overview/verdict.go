@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -59,7 +60,7 @@ func (ps Problems) servingPhrases() (all []string) {
 
 		// A virtual server and its VIP often share a name, which cannot be both unserved and in doubt.
 		if kind.Code == spec.WarningServingUnknown {
-			names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(unserved, name) })
+			names = sets.Difference(names, unserved)
 		}
 		if len(names) > 0 {
 			all = append(all, kind.Label+": "+spec.FirstFew(names))

@@ -3,6 +3,8 @@ package reach
 import (
 	"net/netip"
 	"slices"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 )
 
 // A bystander is a recent neighbor that is neither a router nor a partner. Its reply shows that a director which has lost both
@@ -41,7 +43,7 @@ func (w *Watcher) nextBystander(n *network, partners []netip.Addr) []netip.Addr 
 
 // note takes the result of a round. A bystander keeps its turn until it misses a probe.
 func (b *bystanders) note(probed, replied []netip.Addr) {
-	b.queue = without(b.queue, without(probed, replied))
+	b.queue = sets.Difference(b.queue, sets.Difference(probed, replied))
 
 	b.responding = nil
 	if len(b.queue) > 0 && slices.Contains(replied, b.queue[0]) {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -149,7 +150,7 @@ func (w *Watcher) describe(l *layout, on attachment, holds func(instance string)
 	}
 	if proof := probe(first.replied, proofReplies); first.err == nil && proof.err == nil {
 		unsent := slices.Concat(first.unsent, proof.unsent)
-		n.Routers, n.Reached, n.Unprobed = without(routers, unsent), proof.replied, unsent
+		n.Routers, n.Reached, n.Unprobed = sets.Difference(routers, unsent), proof.replied, unsent
 	}
 
 	n.Bystanders = last.bystanders.own

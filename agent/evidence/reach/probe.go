@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -70,7 +71,7 @@ func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outco
 	}
 	if len(replied) > 0 && len(o.probed) < len(all) {
 		var more []netip.Addr
-		more, err = w.solicit(ctx, n.iface, without(all, replied), roundTime)
+		more, err = w.solicit(ctx, n.iface, sets.Difference(all, replied), roundTime)
 		o.probed, replied = all, append(replied, more...)
 	}
 	n.bystanders.note(o.probed, replied)
@@ -119,10 +120,6 @@ func (w *Watcher) hasResigned(n *network) bool {
 		}
 	}
 	return false
-}
-
-func without(all, omitted []netip.Addr) []netip.Addr {
-	return slices.DeleteFunc(slices.Clone(all), func(a netip.Addr) bool { return slices.Contains(omitted, a) })
 }
 
 // Disconnected reports whether neither the holder of a VIP nor any router replies now. A failed connection to the VIP then

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -81,7 +82,7 @@ func (s *service) observe(seen observations, inService map[netip.AddrPort]spec.R
 	}
 
 	s.served = remember(s.served, served)
-	s.stuck = remember(without(s.stuck, served), stuck)
+	s.stuck = remember(sets.Difference(s.stuck, served), stuck)
 
 	// With persistence or few clients, the other servers get none, and yet they decide whether the whole service fails.
 	if len(suspects) > 0 && !servesSome {
@@ -133,7 +134,7 @@ func (s *service) isBlind(one *server) bool {
 // not stuck. They prevent an alarm if the server has banned a client, or if only the forged sources of a SYN flood are stuck.
 func (s *service) probeSources() []netip.Addr {
 	first := min(len(s.stuck), 1)
-	return slices.Concat(s.stuck[:first], without(s.served, s.stuck), s.stuck[first:])
+	return slices.Concat(s.stuck[:first], sets.Difference(s.served, s.stuck), s.stuck[first:])
 }
 
 // record takes in the problems that a probe of some real servers has found.
@@ -209,9 +210,4 @@ func remember(known, clients []netip.Addr) []netip.Addr {
 		}
 	}
 	return known
-}
-
-// without returns a list that lacks some clients.
-func without(known, clients []netip.Addr) []netip.Addr {
-	return slices.DeleteFunc(slices.Clone(known), func(client netip.Addr) bool { return slices.Contains(clients, client) })
 }

@@ -1,11 +1,11 @@
 package drain
 
 import (
-	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 )
 
 // A director's own connections to a VIP on another host are stranded when it acquires that VIP. Both hosts close their ends
@@ -64,7 +64,7 @@ func (c *Coordinator) resetStrandedServers(r *router, v view) {
 
 	// Both hosts may have the same address, such as that of a bridge for containers.
 	own := c.config.Addresses()
-	clients := slices.DeleteFunc(slices.Clone(holder.drain.Addresses), func(a netip.Addr) bool { return slices.Contains(own, a) })
+	clients := sets.Difference(holder.drain.Addresses, own)
 
 	// What fails remains for the reset at the timeout, which reports why.
 	count, _ := c.config.Kernel.ResetFrom(clients, c.unsharedVIPs(r), c.balancedPorts(r)...)

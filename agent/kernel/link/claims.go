@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 
 	"github.com/vishvananda/netlink"
 )
@@ -103,7 +104,7 @@ func (c *claims) Claim(iface string, addresses []netip.Prefix) error {
 // are never removed.
 func (c *claims) ClaimForOwner(iface string, addresses []netip.Prefix) error {
 	return c.claim(iface, addresses, func(fresh, own []netip.Prefix) ([]netip.Prefix, error) {
-		return slices.DeleteFunc(fresh, func(p netip.Prefix) bool { return slices.Contains(own, p) }), nil
+		return sets.Difference(fresh, own), nil
 	})
 }
 

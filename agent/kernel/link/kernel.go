@@ -14,6 +14,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 )
 
 // Kernel manages the interfaces of the process's network namespace. It needs CAP_NET_ADMIN for addresses and
@@ -289,7 +291,7 @@ func (d kernelDevice) add(iface string, addresses []netip.Prefix) (added []netip
 		if err != nil {
 			return nil, fmt.Errorf("list the addresses of %s: %w", iface, err)
 		}
-		addresses = missing(addresses, prefixesOf(present))
+		addresses = sets.Difference(addresses, prefixesOf(present))
 	}
 
 	outcomes := d.requestEach(unix.RTM_NEWADDR, unix.NLM_F_CREATE|unix.NLM_F_EXCL, l, addresses)
@@ -322,7 +324,7 @@ func (d kernelDevice) awaitSolicitedNodeGroups(l netlink.Link, added []netip.Pre
 		if errors.Is(err, netlink.ErrDumpInterrupted) {
 			continue
 		}
-		if err != nil || len(missing(unrouted, added)) == len(unrouted) {
+		if err != nil || len(sets.Difference(unrouted, added)) == len(unrouted) {
 			return
 		}
 	}
@@ -331,15 +333,6 @@ func (d kernelDevice) awaitSolicitedNodeGroups(l netlink.Link, added []netip.Pre
 // listThreshold is the number of addresses from which listing them first is faster than letting the kernel reject
 // existing ones. For a thousand IPv6 addresses, rejecting takes as long as adding.
 const listThreshold = 16
-
-// missing returns the desired addresses that are not present.
-func missing(wanted, present []netip.Prefix) []netip.Prefix {
-	existing := make(map[netip.Prefix]bool, len(present))
-	for _, p := range present {
-		existing[p] = true
-	}
-	return slices.DeleteFunc(slices.Clone(wanted), func(p netip.Prefix) bool { return existing[p] })
-}
 
 // remove also removes the addresses from an interface that has been renamed since they were added.
 func (d kernelDevice) remove(iface string, addresses []netip.Prefix) (gone []netip.Prefix, err error) {
@@ -357,7 +350,7 @@ func (d kernelDevice) remove(iface string, addresses []netip.Prefix) (gone []net
 	for _, index := range d.indexes.candidates(iface, now) {
 		left, err := d.removeFrom(index, iface, addresses)
 		errs = append(errs, err)
-		gone = missing(gone, left)
+		gone = sets.Difference(gone, left)
 	}
 	return gone, errors.Join(errs...)
 }

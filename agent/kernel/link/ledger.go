@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -70,6 +71,6 @@ func (l *MemoryLedgerOf[T]) Record(entries ...T) error {
 func (l *MemoryLedgerOf[T]) Forget(entries ...T) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.entries = slices.DeleteFunc(l.entries, func(e T) bool { return slices.Contains(entries, e) })
+	l.entries = sets.Difference(l.entries, entries)
 	return nil
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 )
 
 const (
@@ -178,7 +180,7 @@ func (d kernelDevice) renew(iface string, addresses []netip.Prefix) (gone []neti
 
 	index := l.Attrs().Index
 	list, err := d.list(l)
-	gone = missing(addresses, prefixesOf(list))
+	gone = sets.Difference(addresses, prefixesOf(list))
 	if errors.Is(err, netlink.ErrDumpInterrupted) {
 		gone = slices.DeleteFunc(gone, func(p netip.Prefix) bool { return d.isLocal(index, p.Addr()) })
 	} else if err != nil {
@@ -192,7 +194,7 @@ func (d kernelDevice) renew(iface string, addresses []netip.Prefix) (gone []neti
 
 	var requests []*nl.NetlinkRequest
 	routed := map[netip.Prefix]bool{}
-	for _, p := range missing(addresses, gone) {
+	for _, p := range sets.Difference(addresses, gone) {
 		// An expiring IPv6 address gets no route to its subnet from the kernel; see limit.
 		needsRoute := d.lifetimes.valid > 0 && p.Addr().Is6() && !p.IsSingleIP()
 		if subnet := p.Masked(); needsRoute && !routed[subnet] {

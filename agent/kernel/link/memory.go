@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -131,7 +132,7 @@ func (d *memoryDevice) remove(iface string, addresses []netip.Prefix) (gone []ne
 	}
 
 	before := len(i.virtual)
-	i.virtual = slices.DeleteFunc(i.virtual, func(p netip.Prefix) bool { return slices.Contains(addresses, p) })
+	i.virtual = sets.Difference(i.virtual, addresses)
 	d.writes += before - len(i.virtual)
 	return addresses, nil
 }

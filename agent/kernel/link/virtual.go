@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -146,7 +147,7 @@ func (d kernelDevice) addStandbyAddresses(l netlink.Link, addresses []netip.Pref
 	if err != nil {
 		return fmt.Errorf("list the addresses of %s: %w", name, err)
 	}
-	fresh := missing(addresses, prefixesOf(list))
+	fresh := sets.Difference(addresses, prefixesOf(list))
 	fresh = slices.DeleteFunc(fresh, func(p netip.Prefix) bool { return p.Addr().IsLinkLocalUnicast() })
 
 	// The request after each address removes its route, so that the host never accepts packets to it.
@@ -238,7 +239,7 @@ func (d kernelDevice) putIntoService(l netlink.Link, addresses []netip.Prefix) (
 	}
 	d.requestEach(unix.RTM_DELADDR, 0, l, unusable)
 
-	added, err = d.addInService(l, missing(addresses, ready))
+	added, err = d.addInService(l, sets.Difference(addresses, ready))
 	if !wasUp {
 		added = addresses
 	}

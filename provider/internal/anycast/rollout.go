@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
@@ -150,7 +151,7 @@ func awaitCover(
 ) (uncovered []route, timeout error) {
 	cover := wait.For{
 		What:      "the routes of " + strings.Join(cluster.Names(leaving), ", ") + " to be advertised",
-		Directors: cluster.Without(c.DirectorNames(), cluster.Names(leaving)), Limit: c.AnnounceTimeout, Poll: announcePoll,
+		Directors: sets.Difference(c.DirectorNames(), cluster.Names(leaving)), Limit: c.AnnounceTimeout, Poll: announcePoll,
 	}
 
 	timeout = cover.Until(ctx, func() (bool, error) {

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -51,7 +52,7 @@ func routesVia(s *spec.Snapshot, peers []string) (routes []route) {
 
 // routesOnlyVia returns the routes that a director announces to this peer and to no other.
 func routesOnlyVia(s *spec.Snapshot, peer string) (routes []route) {
-	others := routesVia(s, cluster.Without(slices.Collect(maps.Keys(s.BGPPeers)), []string{peer}))
+	others := routesVia(s, sets.Difference(slices.Collect(maps.Keys(s.BGPPeers)), []string{peer}))
 	for _, r := range routesVia(s, []string{peer}) {
 		r.router = netip.Addr{} // A route to any other router covers it.
 		if !slices.ContainsFunc(others, r.coveredBy) {

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-log/tflog"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
@@ -81,7 +82,7 @@ func (d *Director) Await(ctx context.Context, limit time.Duration) error {
 
 // IsMember reports whether a reachable director already has this one as a partner.
 func (c *Cluster) IsMember(ctx context.Context, name string) bool {
-	others, _ := c.Find(Without(c.DirectorNames(), []string{name}))
+	others, _ := c.Find(sets.Difference(c.DirectorNames(), []string{name}))
 	for _, s := range Snapshots(ctx, others).Values() {
 		if s.Partners[name] != "" {
 			return true

@@ -84,11 +84,6 @@ func (c *Cluster) HasWritten() bool {
 	return false
 }
 
-// Without returns the names that are not in other.
-func Without(names, other []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(other, name) })
-}
-
 // PlanID returns the ID of the plan that this provider instance makes.
 func (c *Cluster) PlanID() string { return c.Origin.Replan }
 

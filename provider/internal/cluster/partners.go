@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-log/tflog"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -37,7 +38,7 @@ func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 	ctx, cancel := context.WithTimeout(ctx, introductionTimeout)
 	defer cancel()
 
-	others, _ := c.Find(Without(c.DirectorNames(), placedOn))
+	others, _ := c.Find(sets.Difference(c.DirectorNames(), placedOn))
 	sent := InParallel(ctx, others, func(ctx context.Context, d *Director) (none struct{}, _ error) {
 		if d.Partners == nil || d.introduced.Swap(true) {
 			return none, nil

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -24,7 +25,7 @@ func plannedHookWarnings(v view, s *spec.Snapshot, o Object[spec.VRRPInstance]) 
 	// All members have the same hooks and trackers.
 	planned := hookWarnings(s, v.On(o.Directors[0]).After, o.ID.Key, o.Spec(""))
 	reported := HookWarnings(s, o.ID.Key)
-	return slices.DeleteFunc(planned, func(w spec.Warning) bool { return slices.Contains(reported, w) })
+	return sets.Difference(planned, reported)
 }
 
 // hookWarnings prefers the planned form of each other object to the stored one.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -58,7 +59,7 @@ func checkFollow(ctx context.Context, p *Plan, o Object[spec.VirtualServer]) spe
 		deleted = slices.DeleteFunc(slices.Clone(o.Directors), func(d string) bool { return !v.On(d).Removed[instanceID(instance)] })
 	})
 
-	switch absent := cluster.Without(o.Directors, having); {
+	switch absent := sets.Difference(o.Directors, having); {
 	case len(having) > 0 && len(absent) > 0:
 		return spec.FieldErrors{{Pointer: "/directors", Detail: fmt.Sprintf(
 			"VRRP instance %q, which the virtual server follows, is not on %s: set directors = "+

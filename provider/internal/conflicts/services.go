@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -87,7 +88,7 @@ func (v view) fit(name string, directors []string,
 		return nil, false
 	}
 
-	if absent := cluster.Without(directors, service.directors); len(absent) > 0 {
+	if absent := sets.Difference(directors, service.directors); len(absent) > 0 {
 		errs = append(errs, spec.FieldError{Pointer: "/directors", Detail: fmt.Sprintf(
 			"virtual server %q is not on %s: set directors = lvs_virtual_server.….directors, using the name of that "+
 				"resource", name, diagnostic.JoinNames(absent))})

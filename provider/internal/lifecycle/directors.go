@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
@@ -88,7 +89,7 @@ func (r *clusterResource[Spec, State, M]) unreachableDirectors(ctx context.Conte
 func (r *clusterResource[Spec, State, M]) warnOfRemovedDirectors(ctx context.Context, diags *diag.Diagnostics, prior M,
 	names []string, o ownership.Owner,
 ) {
-	_, gone := r.cluster.Find(cluster.Without(prior.Placement().DirectorNames(), names))
+	_, gone := r.cluster.Find(sets.Difference(prior.Placement().DirectorNames(), names))
 	if len(gone) > len(r.renamedDirectors(ctx, prior, o)) {
 		diags.AddWarning(r.kind.Title+" Remains on a Removed Director",
 			fmt.Sprintf("The provider no longer has director %s, so %s %q stays in service there. If that host is gone for "+
@@ -108,7 +109,7 @@ func (r *clusterResource[Spec, State, M]) renamedDirectors(ctx context.Context, 
 		return nil
 	}
 
-	others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), before))
+	others, _ := r.cluster.Find(sets.Difference(r.cluster.DirectorNames(), before))
 	for _, d := range others {
 		s, err := d.Snapshot(ctx)
 		if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
@@ -68,7 +69,7 @@ func (r *clusterResource[Spec, State, M]) changeOf(ctx context.Context, req reso
 		c.Key = plan.Key()
 		gets = plan.Placement().DirectorNames()
 	}
-	directors, _ := r.cluster.Find(slices.Concat(had, cluster.Without(gets, had)))
+	directors, _ := r.cluster.Find(slices.Concat(had, sets.Difference(gets, had)))
 	c.Snapshots = cluster.Snapshots(ctx, directors).Values()
 
 	o := ownership.Read(ctx, resp.Private)

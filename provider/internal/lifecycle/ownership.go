@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
@@ -69,7 +70,7 @@ func (r *clusterResource[Spec, State, M]) planOwnership(ctx context.Context, req
 		return
 	}
 
-	r.planRelease(ctx, resp, p.prior, o, cluster.Without(p.before.DirectorNames(), p.names))
+	r.planRelease(ctx, resp, p.prior, o, sets.Difference(p.before.DirectorNames(), p.names))
 
 	object := r.kind.id(p.plan.Key())
 	for _, d := range p.targets {

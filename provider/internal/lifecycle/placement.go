@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
@@ -40,7 +41,7 @@ func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context
 		}
 
 		recorded := slices.DeleteFunc(r.cluster.DirectorNames(), record.Omits)
-		extra, missing := cluster.Without(recorded, want), cluster.Without(want, recorded)
+		extra, missing := sets.Difference(recorded, want), sets.Difference(want, recorded)
 
 		// A new director is not drift. Only the plan knows whether the object extends to it: see hasOutgrownRecord.
 		if r.recordsAllDirectors(ctx, d, m.Key(), o) {

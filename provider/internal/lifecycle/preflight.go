@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
@@ -99,7 +100,7 @@ func (r *clusterResource[Spec, State, M]) sendDryRuns(ctx context.Context, diags
 	dryRuns := cluster.InParallel(ctx, targets, dryRun)
 
 	// A conflict may be with a destroyed object, whose missed delete only the other directors have recorded.
-	others, _ := r.cluster.Find(cluster.Without(r.cluster.DirectorNames(), m.Placement().DirectorNames()))
+	others, _ := r.cluster.Find(sets.Difference(r.cluster.DirectorNames(), m.Placement().DirectorNames()))
 	if len(others) > 0 && anyError(dryRuns.Errs(), isConflict) {
 		r.missed.CleanUp(ctx, diags, others)
 		dryRuns = cluster.InParallel(ctx, targets, dryRun)

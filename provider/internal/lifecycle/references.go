@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/diagnostic"
@@ -50,7 +51,7 @@ func (r *clusterResource[Spec, State, M]) planReferences(ctx context.Context, re
 	if p.replaces {
 		r.planLeavingReferences(ctx, resp, p.prior, p.before.DirectorNames())
 	} else if p.existed {
-		r.planLeavingReferences(ctx, resp, p.prior, cluster.Without(p.before.DirectorNames(), p.names))
+		r.planLeavingReferences(ctx, resp, p.prior, sets.Difference(p.before.DirectorNames(), p.names))
 	}
 
 	if !p.repeated {

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
@@ -76,7 +77,7 @@ func (r *clusterResource[Spec, State, M]) Update(ctx context.Context, req resour
 	}
 
 	// Write to the directors in their order, and delete the object where it is no longer wanted.
-	former, _ := r.cluster.Find(cluster.Without(before, names))
+	former, _ := r.cluster.Find(sets.Difference(before, names))
 	r.followNames(ctx, former, m, prior.Key(), o)
 	result := r.rollOut(ctx, w, m, prior, o, ready, former, skipped)
 	written, removed := result.Written, result.Removed

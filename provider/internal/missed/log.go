@@ -16,6 +16,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 )
@@ -82,7 +83,7 @@ func (l *Log) lock(ctx context.Context, directors []*cluster.Director) (unlock f
 // Record stores a change on all other directors, and reports whether any has it. result is the ETag
 // that the write would have given the object.
 func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (remembered bool) {
-	others, _ := l.cluster.Find(cluster.Without(l.cluster.DirectorNames(), []string{m.Director}))
+	others, _ := l.cluster.Find(sets.Difference(l.cluster.DirectorNames(), []string{m.Director}))
 	defer l.lock(ctx, others)()
 
 	changesOwner := false
@@ -189,7 +190,7 @@ func (l *Log) forget(ctx context.Context, changes ...spec.MissedChange) {
 // send makes a request about one director to the others, and reports whether any accepted it and why the rest did
 // not. It needs mu.
 func (l *Log) send(ctx context.Context, about string, request spec.MissedChanges) (accepted bool, err error) {
-	keepers, _ := l.cluster.Find(cluster.Without(slices.Collect(maps.Keys(l.keepers)), []string{about}))
+	keepers, _ := l.cluster.Find(sets.Difference(slices.Collect(maps.Keys(l.keepers)), []string{about}))
 	sent := cluster.InParallel(ctx, keepers, func(ctx context.Context, d *cluster.Director) (struct{}, error) {
 		d.SetPartners(ctx)
 		translated := withDirector(request, l.remoteName(l.keepers[d.Name], about))
