@@ -2,8 +2,12 @@ package keepalived
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )
 
 // line is a line as keepalived understands it: without comments, with variables replaced, and with braces on lines of
@@ -48,18 +52,27 @@ func (r *lineReader) read(name string, text []byte) error {
 		text = bytes.ReplaceAll(text, []byte("\r"), []byte("\n"))
 	}
 
-	lines, err := decode(name, text)
+	text, err := textfile.Decode(text)
 	if err != nil {
-		return err
+		return fmt.Errorf("%s: %w: give a keepalived.conf", name, err)
 	}
+	lines := strings.Split(string(text), "\n")
 
 	r.lines = slices.Grow(r.lines, len(lines)+2*bytes.Count(text, []byte("{")))
 	for i, written := range lines {
-		text := withoutComment(written)
+		text := withoutComment(strings.TrimRight(written, "\r"))
 		at := position{name, i + 1}
 		if len(text) >= keepalivedLine {
 			r.todo(&statement{text: "a long line", at: at}, "it is converted, but keepalived cannot read lines of %d bytes or more", keepalivedLine)
 		}
+
+		// Terraform's strings are Unicode. A guess at the encoding would change the bytes of a password or a command.
+		if !utf8.ValidString(text) {
+			r.todo(&statement{text: "bytes that are not UTF-8", at: at},
+				"Terraform cannot represent them, so they become U+FFFD: if they matter, as in a password or a command, replace them in keepalived.conf first")
+			text = strings.ToValidUTF8(text, string(utf8.RuneError))
+		}
+
 		if err := r.add(text, at, 0); err != nil {
 			return err
 		}

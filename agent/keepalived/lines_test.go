@@ -1,6 +1,8 @@
 package keepalived
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,7 +35,8 @@ func TestLinesAreThoseThatKeepalivedReads(t *testing.T) {
 	}{
 		"comments anywhere":          {"a b ! c\n# d\n e#f\n\"g # h\" i\nj \\# k", []string{"a b", "e", `"g # h" i`, "j # k"}},
 		"braces anywhere":            {"a {b c}\nd\n{\ne } f \"{\"", []string{"a", "{", "b c", "}", "d", "{", "e", "}", `f "{"`}},
-		"line ends, BOM and bytes":   {"\xef\xbb\xbfa\r\nb \xe9\r\n", []string{"a", "b é"}},
+		"line ends, BOM and bytes":   {"\xef\xbb\xbfa\r\nb \xe9\r\n", []string{"a", "b \uFFFD"}},
+		"UTF-16":                     {"\xff\xfea\x00\r\x00\n\x00\xe9\x00", []string{"a", "é"}},
 		"for this host":              {"@d1 a\n@d2 b\n@^d1 c\n@^d2\td", []string{"a", "d"}},
 		"variables":                  {"$A=1\n$B = ${A}2\nx $A ${A}.3 $B, $A.4 $C", []string{"x 1 1.3 12, $A.4 $C"}},
 		"variables of many lines":    {"$A=b \\\n c \\\n d\n\nx\n$A", []string{"x", "b", "c", "d"}},
@@ -48,6 +51,28 @@ func TestLinesAreThoseThatKeepalivedReads(t *testing.T) {
 		if diff := cmp.Diff(tt.want, lines); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
+	}
+}
+
+func TestBytesThatAreNotUTF8AreReportedOutsideOfComments(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]int{
+		"# J\xfcrgen\na ! \xe9\n": 0,
+		"auth_pass sécret\n":      0,
+		"auth_pass s\xe9cret\n":   1,
+	} {
+		r := &lineReader{}
+		if err := r.read("a.conf", []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+		if len(r.remarks) != want || r.hasTODO() != (want > 0) || strings.Contains(fmt.Sprint(r.remarks), "cret") {
+			t.Errorf("%q: the remarks are %v, want %d TODO without the password", text, r.remarks, want)
+		}
+	}
+
+	// The encoding of a comment has no effect on the statement before it.
+	if lines, _ := linesOf(t, "d1", "auth_pass sécret # J\xfcrgen"); !slices.Equal(lines, []string{"auth_pass sécret"}) {
+		t.Errorf("the lines are %q", lines)
 	}
 }
 
@@ -79,7 +104,7 @@ func TestNonConfigurationInputIsRejected(t *testing.T) {
 		"":                                   "a.conf is empty",
 		"# only a comment\n":                 "a.conf is empty",
 		"vrrp_instance x {\n\x00":            "line 2 has a NUL byte",
-		"\xff\xfev\x00":                      "UTF-16",
+		"v\x00r\x00":                         "line 1 has a NUL byte",
 		"worker_processes 1;\n":              `a.conf:1: keepalived does not know "worker_processes"`,
 		"global\nfrontend web\n  bind :80\n": "a.conf is an haproxy.cfg",
 		"autoreload=yes\nvirtual = 192.0.2.1:80\n\treal=192.0.2.2:80 gate\n": "a.conf is an ldirectord.cf",

@@ -1,7 +1,6 @@
 package keepalived
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -9,8 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -67,29 +64,4 @@ func readFile(name string) ([]byte, error) {
 
 func tooLarge(name string) error {
 	return fmt.Errorf("%s has more than %d MiB, with its includes and repetitions: convert it in parts", name, maxInput>>20)
-}
-
-// decode returns the lines of a file in UTF-8. Bytes that are not UTF-8 are treated as Latin-1.
-func decode(name string, text []byte) ([]string, error) {
-	text = bytes.TrimPrefix(text, []byte("\xef\xbb\xbf"))
-	if bytes.HasPrefix(text, []byte("\xff\xfe")) || bytes.HasPrefix(text, []byte("\xfe\xff")) {
-		return nil, fmt.Errorf("%s is encoded in UTF-16, which keepalived cannot read: save it as UTF-8", name)
-	}
-	if i := bytes.IndexByte(text, 0); i >= 0 {
-		return nil, fmt.Errorf("%s is not a text file: line %d has a NUL byte: give a keepalived.conf", name, 1+bytes.Count(text[:i], []byte("\n")))
-	}
-
-	lines := strings.Split(string(text), "\n")
-	for i, line := range lines {
-		line = strings.TrimRight(line, "\r")
-		if !utf8.ValidString(line) {
-			runes := make([]rune, len(line))
-			for k := range len(line) {
-				runes[k] = rune(line[k])
-			}
-			line = string(runes)
-		}
-		lines[i] = line
-	}
-	return lines, nil
 }

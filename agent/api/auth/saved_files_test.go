@@ -17,12 +17,11 @@ func TestTokensAreTheSameHoweverTheFileWasSaved(t *testing.T) {
 		wide = append(wide, b, 0)
 	}
 	for name, text := range map[string][]byte{
-		"clean":            []byte(clean),
-		"byte-order mark":  []byte("\ufeff" + clean),
-		"Windows":          []byte(strings.ReplaceAll(clean, "\n", "\r\n")),
-		"UTF-16":           append([]byte("\xff\xfe"), wide...),
-		"UTF-16, unmarked": wide,
-		"trailing spaces":  []byte(strings.ReplaceAll(clean, "\n", " \t\n")),
+		"clean":           []byte(clean),
+		"byte-order mark": []byte("\ufeff" + clean),
+		"Windows":         []byte(strings.ReplaceAll(clean, "\n", "\r\n")),
+		"UTF-16":          append([]byte("\xff\xfe"), wide...),
+		"trailing spaces": []byte(strings.ReplaceAll(clean, "\n", " \t\n")),
 	} {
 		path := filepath.Join(t.TempDir(), "tokens")
 		if err := os.WriteFile(path, text, 0o600); err != nil {

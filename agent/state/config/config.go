@@ -227,6 +227,8 @@ func Load(path string) (Config, error) {
 		return Config{}, fmt.Errorf("read the configuration file: %w: create one with lvs-agent init", err)
 	case errors.Is(err, fs.ErrPermission):
 		return Config{}, fmt.Errorf("read the configuration file: %w: only root and the service's user can read it", err)
+	case errors.Is(err, textfile.ErrBinary):
+		return Config{}, fmt.Errorf("read the configuration file: %w: save it as UTF-8", err)
 	case err != nil:
 		return Config{}, fmt.Errorf("read the configuration file: %w", err)
 	}

@@ -1,26 +1,20 @@
-// Package textfile reads text files regardless of the editor that saved them: with a byte-order mark, in UTF-16, or
-// with Windows line endings. It does not interpret their content.
+// Package textfile reads text files regardless of the editor that saved them: with a byte-order mark, which may announce
+// UTF-16, or with Windows line endings. It never guesses an encoding, and does not interpret the content.
 package textfile
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"unicode/utf16"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // ErrBinary is returned for data that is not text.
 var ErrBinary = errors.New("it is not a text")
-
-// Byte-order marks.
-var (
-	markUTF8    = []byte("\xef\xbb\xbf")
-	markUTF16LE = []byte("\xff\xfe")
-	markUTF16BE = []byte("\xfe\xff")
-)
 
 // Read returns the text of a file as Decode does. It rejects a file of more than limit bytes. Errors name the file.
 func Read(path string, limit int64) ([]byte, error) {
@@ -45,22 +39,12 @@ func Read(path string, limit int64) ([]byte, error) {
 	return text, nil
 }
 
-// Decode returns a text without its byte-order mark and with Unix line endings. UTF-16 becomes UTF-8, and other bytes stay
-// as they are. It returns ErrBinary for data that is not text.
+// Decode returns a text without its byte-order mark and with Unix line endings. After a UTF-16 mark, the text becomes UTF-8.
+// All other bytes stay as they are. It returns ErrBinary for data that is not text, which includes UTF-16 without a mark.
 func Decode(data []byte) ([]byte, error) {
-	switch {
-	case bytes.HasPrefix(data, markUTF8):
-		data = data[len(markUTF8):]
-	case bytes.HasPrefix(data, markUTF16LE):
-		data = fromUTF16(data[len(markUTF16LE):], binary.LittleEndian)
-	case bytes.HasPrefix(data, markUTF16BE):
-		data = fromUTF16(data[len(markUTF16BE):], binary.BigEndian)
-
-	// UTF-16 without a mark is recognized by its NUL bytes, which no other text has.
-	case len(data) > 1 && data[0] != 0 && data[1] == 0:
-		data = fromUTF16(data, binary.LittleEndian)
-	case len(data) > 1 && data[0] == 0 && data[1] != 0:
-		data = fromUTF16(data, binary.BigEndian)
+	data, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), data)
+	if err != nil {
+		return nil, err
 	}
 
 	if i := bytes.IndexByte(data, 0); i >= 0 {
@@ -75,19 +59,4 @@ func Decode(data []byte) ([]byte, error) {
 		data = bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
 	}
 	return data, nil
-}
-
-// fromUTF16 returns a text in UTF-8. An odd byte at the end, which a truncated file has, becomes U+FFFD.
-func fromUTF16(data []byte, order binary.ByteOrder) []byte {
-	units := make([]uint16, 0, len(data)/2+1)
-	for len(data) > 1 {
-		units = append(units, order.Uint16(data))
-		data = data[2:]
-	}
-
-	text := []byte(string(utf16.Decode(units)))
-	if len(data) > 0 {
-		text = append(text, "\uFFFD"...)
-	}
-	return text
 }

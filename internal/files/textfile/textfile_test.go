@@ -13,24 +13,34 @@ func TestDecodeGivesTheSameTextHoweverItWasSaved(t *testing.T) {
 	t.Parallel()
 	const want = "name = \"dé\"\n# end\n"
 	for name, data := range map[string]string{
-		"as it is":              want,
-		"byte-order mark":       "\xef\xbb\xbf" + want,
-		"Windows":               "name = \"dé\"\r\n# end\r\n",
-		"old Mac":               "name = \"dé\"\r# end\r",
-		"UTF-16":                "\xff\xfe" + inUTF16(want, binary.LittleEndian),
-		"UTF-16, big":           "\xfe\xff" + inUTF16(want, binary.BigEndian),
-		"UTF-16, unmarked":      inUTF16(want, binary.LittleEndian),
-		"UTF-16, big, unmarked": inUTF16(want, binary.BigEndian),
+		"as it is":        want,
+		"byte-order mark": "\xef\xbb\xbf" + want,
+		"Windows":         "name = \"dé\"\r\n# end\r\n",
+		"old Mac":         "name = \"dé\"\r# end\r",
+		"UTF-16":          "\xff\xfe" + inUTF16(want, binary.LittleEndian),
+		"UTF-16, big":     "\xfe\xff" + inUTF16(want, binary.BigEndian),
 	} {
 		if got, err := Decode([]byte(data)); string(got) != want || err != nil {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	if got, err := Decode([]byte("a\xe9\rb\n")); string(got) != "a\xe9\rb\n" || err != nil {
-		t.Errorf("other bytes became %q, %v", got, err)
+	for _, mark := range []string{"", "\xef\xbb\xbf"} {
+		if got, err := Decode([]byte(mark + "a\xe9\rb\n")); string(got) != "a\xe9\rb\n" || err != nil {
+			t.Errorf("other bytes after the mark %q became %q, %v", mark, got, err)
+		}
 	}
-	if _, err := Decode([]byte("a\nb\x00c")); !errors.Is(err, ErrBinary) || !strings.Contains(err.Error(), "line 2") {
-		t.Errorf("binary data: %v", err)
+}
+
+func TestDecodeRejectsNULBytes(t *testing.T) {
+	t.Parallel()
+	for data, want := range map[string]string{
+		"a\nb\x00c":                              "line 2",
+		inUTF16("unmarked", binary.LittleEndian): "line 1",
+		inUTF16("unmarked", binary.BigEndian):    "line 1",
+	} {
+		if _, err := Decode([]byte(data)); !errors.Is(err, ErrBinary) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: %v, want ErrBinary in %s", data, err, want)
+		}
 	}
 }
 

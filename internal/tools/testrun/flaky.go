@@ -2,9 +2,10 @@ package main
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )
 
 // flakyList has the cause of each test that may be rerun. A key's package is the end of an import path.
@@ -16,12 +17,12 @@ func readFlakyList(file string) (flakyList, error) {
 	if file == "" {
 		return list, nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file, 1<<20)
 	if err != nil {
 		return nil, err
 	}
 
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+	for i, line := range strings.Split(string(text), "\n") {
 		words := strings.Fields(line)
 		if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 			continue
