@@ -40,7 +40,7 @@ type configuredPartner struct {
 	Endpoint string `json:"endpoint"`
 }
 
-// NewDirectory returns a Directory. current returns the latest configuration. dial may be nil.
+// NewDirectory returns a Directory. current returns the latest configuration. dial is that of client.Config.
 func NewDirectory(s *store.Store, current func() *config.Config, dial client.DialFunc, log *slog.Logger) *Directory {
 	return &Directory{
 		store:      s,

@@ -21,16 +21,6 @@ const (
 	Recent
 )
 
-// A Director has one of these methods, or its services cannot be judged.
-type (
-	poller interface {
-		PollSnapshot(ctx context.Context, known string, maxStale bool) (_ *spec.Snapshot, etag string, err error)
-	}
-	snapshotter interface {
-		Snapshot(ctx context.Context) (*spec.Snapshot, error)
-	}
-)
-
 // member is one director of the cluster.
 type member struct {
 	name, endpoint string
@@ -94,15 +84,7 @@ func requestStatus(ctx context.Context, d Director, into *spec.ClusterDirector) 
 
 func (m *member) snapshotRequest(f Freshness) request {
 	return func(ctx context.Context, d Director, into *spec.ClusterDirector) (err error) {
-		switch d := d.(type) {
-		case poller:
-			into.Snapshot, err = m.poll(ctx, d, f)
-		case snapshotter:
-			into.Snapshot, err = d.Snapshot(ctx)
-		default:
-			into.NoAccess = true
-		}
-
+		into.Snapshot, err = m.poll(ctx, d, f)
 		if into.Snapshot != nil {
 			into.Name = into.Snapshot.Name
 		}
@@ -110,7 +92,7 @@ func (m *member) snapshotRequest(f Freshness) request {
 	}
 }
 
-func (m *member) poll(ctx context.Context, d poller, f Freshness) (*spec.Snapshot, error) {
+func (m *member) poll(ctx context.Context, d Director, f Freshness) (*spec.Snapshot, error) {
 	m.mu.Lock()
 	last, known := m.last, m.etag
 	m.mu.Unlock()

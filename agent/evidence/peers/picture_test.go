@@ -38,6 +38,12 @@ func (d *fakeDirector) Status(context.Context) (*spec.Status, error) {
 	return &spec.Status{Name: d.name, Revision: uint64(len(d.events)), Events: spec.EventsStatus{Revision: uint64(len(d.events))}}, nil
 }
 
+func (d *fakeDirector) PollSnapshot(context.Context, string, bool) (*spec.Snapshot, string, error) {
+	return &spec.Snapshot{Name: d.name}, "", nil
+}
+
+func (d *fakeDirector) UnfinishedRevocations(context.Context) (spec.Warnings, error) { return nil, nil }
+
 func (d *fakeDirector) Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error] {
 	return func(yield func(spec.Event, error) bool) {
 		for ctx.Err() == nil {

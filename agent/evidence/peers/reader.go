@@ -36,6 +36,10 @@ type Director interface {
 	Status(ctx context.Context) (*spec.Status, error)
 	// Events returns what happens after a revision, until the context is done or an error comes.
 	Events(ctx context.Context, since uint64) iter.Seq2[spec.Event, error]
+	// PollSnapshot returns no snapshot if the known ETag is still current.
+	PollSnapshot(ctx context.Context, known string, maxStale bool) (_ *spec.Snapshot, etag string, err error)
+	// UnfinishedRevocations checks whether the director's partners accept the tokens that it has revoked.
+	UnfinishedRevocations(context.Context) (spec.Warnings, error)
 }
 
 // Config is what a Reader needs.

@@ -23,7 +23,7 @@ func (d *slowDirector) setDelay(delay time.Duration) {
 	d.delay = delay
 }
 
-func (d *slowDirector) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
+func (d *slowDirector) PollSnapshot(ctx context.Context, _ string, _ bool) (*spec.Snapshot, string, error) {
 	_, err := d.Status(ctx)
 	d.mu.Lock()
 	delay := d.delay
@@ -31,9 +31,9 @@ func (d *slowDirector) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 	d.mu.Unlock()
 	time.Sleep(delay)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return &spec.Snapshot{Name: d.name}, nil
+	return &spec.Snapshot{Name: d.name}, "", nil
 }
 
 func newPair(t *testing.T) (*Reader, *slowDirector) {

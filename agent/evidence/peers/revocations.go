@@ -16,11 +16,6 @@ import (
 // comparisonTimeout leaves a director time to report on its other partners while one is dead.
 const comparisonTimeout = requestTimeout / 2
 
-// A revoker is a Director that can check whether its partners accept the tokens that it has revoked.
-type revoker interface {
-	UnfinishedRevocations(context.Context) (spec.Warnings, error)
-}
-
 // UnfinishedRevocations warns of each revoked token, given by its hash, that a partner accepts. It skips
 // partners that are unreachable, or that run 0.9.0, which lacks the route.
 func (p *Directory) UnfinishedRevocations(ctx context.Context, revoked []string) spec.Warnings {
@@ -105,8 +100,8 @@ func askRevoker(ctx context.Context, open func() (Director, error)) (warnings sp
 	defer cancel()
 
 	d, err := open()
-	if r, canCheck := d.(revoker); canCheck && err == nil {
-		warnings, err = r.UnfinishedRevocations(ctx)
+	if err == nil {
+		warnings, err = d.UnfinishedRevocations(ctx)
 	}
 	if err != nil {
 		return spec.Warnings{uncheckedRevocations(reasonForOperator(err))}

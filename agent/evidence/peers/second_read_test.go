@@ -20,7 +20,7 @@ type timedHolder struct {
 	from, until time.Duration
 }
 
-func (d timedHolder) Snapshot(context.Context) (*spec.Snapshot, error) {
+func (d timedHolder) PollSnapshot(context.Context, string, bool) (*spec.Snapshot, string, error) {
 	var active []string
 	if age := time.Since(d.began); age >= d.from && age < d.until {
 		active = []string{"vi"}
@@ -28,7 +28,7 @@ func (d timedHolder) Snapshot(context.Context) (*spec.Snapshot, error) {
 
 	s := st.Snapshot(st.With(spec.Desired{}, st.Instance("vi", 100)), active...)
 	s.Name = d.name
-	return s, nil
+	return s, "", nil
 }
 
 func TestOnlyALastingSplitBrainOrElectionIsReported(t *testing.T) {
@@ -102,15 +102,15 @@ type afterSwitchFailure struct {
 	delay  time.Duration
 }
 
-func (d afterSwitchFailure) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
-	s, err := d.timedHolder.Snapshot(ctx)
+func (d afterSwitchFailure) PollSnapshot(ctx context.Context, known string, maxStale bool) (*spec.Snapshot, string, error) {
+	s, etag, err := d.timedHolder.PollSnapshot(ctx, known, maxStale)
 	if time.Now().After(d.failed) {
 		time.Sleep(d.delay)
 		instance := s.VRRPInstances["vi"]
 		instance.Status.Network = spec.NetworkState{Reason: spec.ReasonRouterLost, NoRouter: true}
 		s.VRRPInstances["vi"] = instance
 	}
-	return s, err
+	return s, etag, err
 }
 
 func TestLatePartnerDoesNotHideTheHoldersOutage(t *testing.T) {
@@ -138,12 +138,12 @@ type lateHolder struct {
 	exits bool
 }
 
-func (d lateHolder) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
+func (d lateHolder) PollSnapshot(ctx context.Context, known string, maxStale bool) (*spec.Snapshot, string, error) {
 	time.Sleep(d.delay)
 	if d.exits {
-		return nil, errors.New("the connection was closed")
+		return nil, "", errors.New("the connection was closed")
 	}
-	return d.timedHolder.Snapshot(ctx)
+	return d.timedHolder.PollSnapshot(ctx, known, maxStale)
 }
 
 func TestProbeReportsOnlyAHolderThatStaysUnreachable(t *testing.T) {

@@ -21,7 +21,7 @@ type Self struct {
 	Revocations func(context.Context) spec.Warnings
 }
 
-// UnfinishedRevocations is that of client.Client.
+// UnfinishedRevocations implements Director.
 func (s Self) UnfinishedRevocations(ctx context.Context) (spec.Warnings, error) {
 	return s.Revocations(ctx), nil
 }
@@ -31,7 +31,7 @@ func (s Self) Status(ctx context.Context) (*spec.Status, error) {
 	return new(s.Snapshots.ReadStatus(ctx)), nil
 }
 
-// PollSnapshot is that of client.Client, but always returns the snapshot.
+// PollSnapshot implements Director. It always returns the snapshot.
 func (s Self) PollSnapshot(ctx context.Context, _ string, maxStale bool) (*spec.Snapshot, string, error) {
 	switch {
 	case s.Degraded != nil:
