@@ -49,7 +49,7 @@ type Config struct {
 	Read func(ctx context.Context, partner string) (spec.Election, error)
 
 	Running func() spec.Desired
-	// Balanced returns the IPVS connection table. It is nil on a host that has none.
+	// Balanced returns the IPVS connection table.
 	Balanced func() iter.Seq[conntable.Entry]
 	// Addresses returns the addresses of this host that are not virtual.
 	Addresses func() []netip.Addr

@@ -58,7 +58,7 @@ func hasMark(running spec.Desired) bool {
 func (c *Coordinator) takeSample(isNeeded func(spec.Desired) bool) sample {
 	s := sample{taken: time.Now(), ports: map[netip.Addr]map[uint16]bool{}}
 	running := c.config.Running()
-	if c.config.Balanced == nil || !isNeeded(running) {
+	if !isNeeded(running) {
 		return s
 	}
 

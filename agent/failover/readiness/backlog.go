@@ -39,7 +39,7 @@ type mark struct {
 func (b *backlog) lagging(ctx context.Context, f facts, instance string, read func(context.Context) ScriptStatuses) map[string]string {
 	scripts := serving.WritableTrackers(f.own, f.own.VRRPInstances[instance].Spec)
 	holder, hasHolder := f.holderOf(instance)
-	if len(scripts) == 0 || !hasHolder || read == nil {
+	if len(scripts) == 0 || !hasHolder {
 		return nil
 	}
 

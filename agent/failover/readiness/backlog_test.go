@@ -20,7 +20,7 @@ func gateOfBusyPair(director string, lag time.Duration, readable bool) *Gate {
 	}
 	f := factsOf(c, director)
 
-	return New(Config{
+	return newGate(Config{
 		Sources: Sources{
 			Self:        func(context.Context) *spec.Snapshot { return f.own },
 			Others:      func(context.Context) serving.Cluster { return f.others },

@@ -138,7 +138,7 @@ func factsOf(c serving.Cluster, director string) facts {
 
 // mayPreempt returns the gate's verdict on a backup.
 func mayPreempt(c serving.Cluster, backup string) (permitted, vetoed bool) {
-	New(Config{
+	newGate(Config{
 		ExpectMove:     func() time.Duration { return 0 },
 		VetoPreemption: func(_, _ string) { vetoed = true },
 		Instances:      Candidates{SetReadiness: func(_, reason string) { permitted = reason == "" }},

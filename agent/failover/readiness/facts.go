@@ -33,7 +33,7 @@ type facts struct {
 	lasted func(condition) time.Duration
 	// lagging has only the instances whose lag was measured.
 	lagging rules.Lag
-	// holdDowns may be nil if there are none.
+	// holdDowns is nil for a decision that they do not delay.
 	holdDowns *holdDowns
 	// blockingHook is that of Config. It is set only for a preemption.
 	blockingHook func(instance string) string
@@ -67,7 +67,7 @@ type Sources struct {
 	// Self returns this director's snapshot, and Others those of the others, with nil for one that does not respond.
 	Self   func(context.Context) *spec.Snapshot
 	Others func(context.Context) serving.Cluster
-	// OthersUntil is Others, but may return as soon as some responses are enough. It may be nil.
+	// OthersUntil is Others, but may return as soon as some responses are enough.
 	OthersUntil func(_ context.Context, enough func(serving.Cluster) bool) serving.Cluster
 	// Connections returns the state of connection sync.
 	Connections func() connsync.State
@@ -91,10 +91,6 @@ func (s Sources) untilSuccessors(objects []spec.Subject) Sources {
 
 // until returns sources that stop waiting for directors once the responses so far are enough.
 func (s Sources) until(enough func(partial facts) bool) Sources {
-	if s.OthersUntil == nil {
-		return s
-	}
-
 	s.Others = func(ctx context.Context) serving.Cluster {
 		return s.OthersUntil(ctx, func(others serving.Cluster) bool {
 			partial := facts{own: s.Self(ctx), others: others, lasted: func(condition) time.Duration { return 0 }}

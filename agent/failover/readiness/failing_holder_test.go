@@ -59,7 +59,7 @@ func admittedAfter(t *testing.T, sources Sources) (waited time.Duration) {
 		if sources.Self(t.Context()).VRRPInstances == nil {
 			c.Instances, c.Addresses = c.Addresses, c.Instances
 		}
-		for g := New(c); waited < never; {
+		for g := newGate(c); waited < never; {
 			if g.judge(t.Context()); admitted {
 				return
 			}
@@ -141,7 +141,7 @@ func TestInstanceIsHeldUntilItReceivesAdverts(t *testing.T) {
 	own, holder := director(setup{state: spec.InstanceBackup, priority: 150}), director(setup{state: spec.InstanceActive, priority: 100})
 	editInstance(holder, func(v *instanceObject) { v.Spec.Interface, v.Status.ActiveRouter = "ens3", "192.0.2.12" })
 	missed := []spec.MissedChange{{Director: "d1", Kind: spec.KindVRRPInstance, Key: "web", ETag: own.ETagOf(spec.KindVRRPInstance, "web")}}
-	m := &Monitor{Sources: sourcesOf(own, holder, connsync.State{})}
+	m := completeMonitor(&Monitor{Sources: sourcesOf(own, holder, connsync.State{})})
 	holds := func(missed []spec.MissedChange) (held bool) {
 		holder.MissedChanges, m.Hold = missed, func(string, time.Duration) { held = true }
 		m.survey(t.Context())
@@ -193,7 +193,7 @@ func TestAnycastFailoverAbandonsNothing(t *testing.T) {
 		"only it is a last resort": {serve(healthy), in(lastResort, false, healthy), "d2: last_resort, so"},
 		"it has withdrawn":         {in(lastResort, false, failing), in(withdrawn, false, failing), "d2: withdrawn, so"},
 	} {
-		gate := New(Config{Sources: sourcesOf(c.own, c.other, connsync.State{})})
+		gate := newGate(Config{Sources: sourcesOf(c.own, c.other, connsync.State{})})
 		got := gate.WithdrawalObstacle(t.Context(), "web", c.own.AnycastAddresses["web"].Status.State)
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: the obstacle is %q, want %q", name, got, c.want)
@@ -201,7 +201,7 @@ func TestAnycastFailoverAbandonsNothing(t *testing.T) {
 	}
 	alone := sourcesOf(serve(healthy), nil, connsync.State{})
 	alone.Others = func(context.Context) serving.Cluster { return nil }
-	if got := New(Config{Sources: alone}).WithdrawalObstacle(t.Context(), "web", advertised); !strings.Contains(got, "no other director is known") {
+	if got := newGate(Config{Sources: alone}).WithdrawalObstacle(t.Context(), "web", advertised); !strings.Contains(got, "no other director is known") {
 		t.Errorf("without partners, the obstacle is %q", got)
 	}
 }

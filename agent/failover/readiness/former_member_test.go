@@ -34,11 +34,11 @@ func TestMonitorHoldsAStartingDirectorThatIsNoLongerAUnicastPeer(t *testing.T) {
 				own := unicast(backupDirector(100, healthy), "192.0.2.11", "192.0.2.12")
 				other := unicast(director(setup{state: c.otherState, priority: 150, server: healthy}), "192.0.2.12", c.otherPeer)
 				var held atomic.Bool
-				m := &Monitor{
+				m := completeMonitor(&Monitor{
 					Sources:  sourcesOf(own, other, connsync.State{}),
 					Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
 					Hold: func(string, time.Duration) { held.Store(true) },
-				}
+				})
 				go func() { _ = m.Run(t.Context()) }()
 
 				for range 3 { // a hold has to be renewed

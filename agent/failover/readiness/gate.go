@@ -30,7 +30,7 @@ type Candidates struct {
 	SetReadiness func(name, reason string)
 }
 
-// Config is what a Gate needs. Only Scripts, BlockingHook and Ruled may be nil.
+// Config is what a Gate needs.
 type Config struct {
 	Sources
 	Instances, Addresses Candidates

@@ -37,7 +37,7 @@ func TestPreemptionWaitsForAHandoverOnlyIfTheWholeGroupIsReady(t *testing.T) {
 			ctx, admit := context.WithTimeout(t.Context(), time.Minute)
 			defer admit()
 			began := time.Now()
-			_ = New(Config{
+			_ = newGate(Config{
 				Sources: sourcesOf(own, holder, connsync.State{}),
 				ExpectMove: func() time.Duration {
 					if c.waits != handover {

@@ -63,7 +63,7 @@ func (m *Monitor) stillUnheard(own *spec.Snapshot) (instances []string) {
 // holdIsolatedInstances holds back the instances that would become active alongside another director. After a write an instance
 // is no longer stale, but may still receive no adverts, so one that is held is examined again.
 func (m *Monitor) holdIsolatedInstances(f facts, missed []spec.MissedChange) {
-	unheard := append(m.unauthenticated(), m.stillUnheard(f.own)...)
+	unheard := append(m.Unauthenticated(), m.stillUnheard(f.own)...)
 
 	// A hold for missing adverts may begin a moment before the relay replaces them, and must not outlast that.
 	suspects := slices.DeleteFunc(m.held, func(instance string) bool { return slices.Contains(unheard, instance) && f.isRelayed(instance) })

@@ -33,18 +33,17 @@ type Monitor struct {
 	Forget    func([]spec.MissedChange)
 	// Hold keeps a VRRP instance from becoming active.
 	Hold func(instance string, atMost time.Duration)
-	// Withhold keeps fenced real servers out of service, by their keys. Recheck is Yielder.Recheck. Both may be nil.
+	// Withhold keeps fenced real servers out of service, by their keys. Recheck is Yielder.Recheck.
 	Withhold func(servers []string)
 	Recheck  func()
 	// Exclusive returns the result of the function Exclusive, and RequestReview calls another director's Yielder.Recheck.
-	// Both may be nil.
 	Exclusive     func() bool
 	RequestReview func(ctx context.Context, director string)
-	// Unauthenticated returns the backup instances that receive only adverts that fail authentication. It may be nil.
+	// Unauthenticated returns the backup instances that receive only adverts that fail authentication.
 	Unauthenticated func() []string
-	// Wake receives when Unauthenticated may have a new result. It may be nil.
+	// Wake receives when Unauthenticated may have a new result.
 	Wake <-chan struct{}
-	// Received returns how many adverts an instance has accepted. Only ExpectAdverts needs it.
+	// Received returns how many adverts an instance has accepted.
 	Received func(instance string) uint64
 
 	// held, fenced and unqueried belong to Run. held has the instances that the last survey held back.
@@ -147,23 +146,14 @@ func (m *Monitor) openQuestions() questions {
 		missedChanges:          len(m.Missed()) > 0,
 		stalePartner:           m.Remembers(),
 		noSyncPeer:             m.Connections().Alone,
-		unauthenticatedAdverts: len(m.unauthenticated()) > 0,
-		exclusiveService:       m.exclusive(),
+		unauthenticatedAdverts: len(m.Unauthenticated()) > 0,
+		exclusiveService:       m.Exclusive(),
 	}
 }
-
-func (m *Monitor) unauthenticated() []string {
-	if m.Unauthenticated == nil {
-		return nil
-	}
-	return m.Unauthenticated()
-}
-
-func (m *Monitor) exclusive() bool { return m.Exclusive != nil && m.Exclusive() }
 
 // requestReviews does not block, because holds expire unless the next survey is on time.
 func (m *Monitor) requestReviews(ctx context.Context, f facts) {
-	if !m.exclusive() {
+	if !m.Exclusive() {
 		return
 	}
 
@@ -215,12 +205,10 @@ func (m *Monitor) survey(ctx context.Context) {
 		// An apply may bring this director up to date while the others are away.
 		m.fenced = slices.DeleteFunc(m.fenced, func(key string) bool { return !stillMissed(f.own, m.Missed(), key) })
 	}
-	if m.Withhold != nil {
-		m.Withhold(slices.Clone(m.fenced))
-	}
+	m.Withhold(slices.Clone(m.fenced))
 
 	mayBeDemoted := missed != nil || metPartner
-	if mayBeDemoted && m.Recheck != nil {
+	if mayBeDemoted {
 		m.Recheck()
 	}
 

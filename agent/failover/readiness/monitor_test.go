@@ -18,11 +18,11 @@ func TestMonitorHoldsABackupUntilAnExpectedAdvertArrives(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var adverts atomic.Uint64
 		var held atomic.Bool
-		m := &Monitor{
+		m := completeMonitor(&Monitor{
 			Sources:  sourcesOf(backupDirector(100, healthy), director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), connsync.State{}),
 			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
 			Hold: func(string, time.Duration) { held.Store(true) }, Received: func(string) uint64 { return adverts.Load() },
-		}
+		})
 		go func() { _ = m.Run(t.Context()) }()
 		expect := func() { m.ExpectAdverts("web", time.Second) }
 		for _, step := range []struct {
@@ -137,7 +137,7 @@ func TestMonitorAlertsTheHolderToAFirstResponseAndToMissedChanges(t *testing.T) 
 	t.Parallel()
 	own, current, ahead := director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), backupDirector(100, healthy), backupDirector(100, healthy)
 	ahead.MissedChanges = missedUpdate("d1", own)
-	m := &Monitor{Sources: sourcesOf(own, nil, connsync.State{}), unqueried: spec.Partners{"d2": "there"}}
+	m := completeMonitor(&Monitor{Sources: sourcesOf(own, nil, connsync.State{}), unqueried: spec.Partners{"d2": "there"}})
 	for i, step := range []struct {
 		partner *spec.Snapshot
 		alerts  bool
@@ -158,12 +158,12 @@ func TestMonitorRenewsItsHoldsWhileTheDiskIsStalled(t *testing.T) {
 		own.Partners = spec.Partners{"d2": "there"}
 		own.MissedChanges = []spec.MissedChange{{Director: "retired", Kind: spec.KindCheckScript, Key: "gone", Deleted: true}}
 		var holds, writes atomic.Int64
-		m := &Monitor{
+		m := completeMonitor(&Monitor{
 			Sources:  sourcesOf(own, director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), connsync.State{}),
 			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return true },
 			Hold: func(string, time.Duration) { holds.Add(1) }, Unauthenticated: func() []string { return []string{"web"} },
 			Forget: func([]spec.MissedChange) { writes.Add(1); <-t.Context().Done() },
-		}
+		})
 		go func() { _ = m.Run(t.Context()) }()
 		if time.Sleep(4*minSurvey + time.Second); holds.Load() != 5 || writes.Load() != 1 {
 			t.Errorf("%d holds and %d writes, want 5 and 1", holds.Load(), writes.Load())
@@ -179,11 +179,11 @@ func TestMonitorLeavesABackupToARelayThatWorksBothWays(t *testing.T) {
 		editInstance(holder, func(v *instanceObject) { v.Status.AdvertsBlocked = c.holder })
 
 		held := false
-		m := &Monitor{
+		m := completeMonitor(&Monitor{
 			Sources:         sourcesOf(own, holder, connsync.State{}),
 			Hold:            func(string, time.Duration) { held = true },
 			Unauthenticated: func() []string { return []string{"web"} },
-		}
+		})
 		if m.survey(t.Context()); held != c.held {
 			t.Errorf("%+v: held: %t", c, held)
 		}
@@ -196,11 +196,11 @@ func TestHoldThatPrecedesTheRelayEnds(t *testing.T) {
 	editInstance(own, func(v *instanceObject) { v.Spec.VirtualRouterID++ })
 
 	holds := 0
-	m := &Monitor{
+	m := completeMonitor(&Monitor{
 		Sources:         sourcesOf(own, holder, connsync.State{}),
 		Hold:            func(string, time.Duration) { holds++ },
 		Unauthenticated: func() []string { return []string{"web"} },
-	}
+	})
 	m.survey(t.Context())
 
 	for _, s := range []*spec.Snapshot{own, holder} {

@@ -61,7 +61,7 @@ func requestsReview(t *testing.T, backup, holder *spec.Snapshot) bool {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		began := time.Now()
-		_ = (&Monitor{
+		_ = completeMonitor(&Monitor{
 			Sources:  sourcesOf(backup, holder, connsync.State{}),
 			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
 			Exclusive:     func() bool { return true },

@@ -28,14 +28,14 @@ func TestHolderReviewsSoonerAfterAnElectionAndConfirmsEachMove(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			own := director(setup{state: spec.InstanceActive, priority: 150, server: c.server})
-			h := &Yielder{
-				Gate:      New(Config{Sources: sourcesOf(own, backupDirector(100, failing), connsync.State{})}),
+			h := completeYielder(&Yielder{
+				Gate:      newGate(Config{Sources: sourcesOf(own, backupDirector(100, failing), connsync.State{})}),
 				Polled:    sourcesOf(own, backupDirector(100, c.polled), connsync.State{}),
 				Partners:  func() spec.Partners { return spec.Partners{"d2": "there"} },
 				Instances: func() map[string]time.Duration { return map[string]time.Duration{"web": c.election} },
 				Addresses: func() map[string]spec.AnycastAddressState { return nil },
 				Yield:     func(context.Context, spec.Subject, string) { t.Errorf("%s: it yields to a director that fails", name) },
-			}
+			})
 			for range 2 {
 				if c.rechecks {
 					h.Recheck()
@@ -54,7 +54,7 @@ func TestYieldedAddressWaitsOnlyWhileAnotherDirectorAnnounces(t *testing.T) {
 	for other, want := range map[spec.InstanceState]bool{spec.InstanceActive: true, spec.InstanceBackup: false} {
 		synctest.Test(t, func(t *testing.T) {
 			waits := !want
-			g := New(Config{
+			g := newGate(Config{
 				Sources:   sourcesOf(announcing(backupDirector(100, healthy)), announcing(director(setup{state: other, priority: 100, server: healthy})), connsync.State{}),
 				Instances: Candidates{Waiting: func() map[string]time.Duration { return nil }},
 				Addresses: Candidates{

@@ -146,7 +146,7 @@ func TestFailoverNamesTheBackupThatItHasChecked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		sources := sourcesOf(c["d1"], nil, connsync.State{})
 		sources.Others = func(context.Context) serving.Cluster { return factsOf(c, "d1").others }
-		g := New(Config{Sources: sources})
+		g := newGate(Config{Sources: sources})
 
 		if obstacle := g.AwaitSuccessor(t.Context(), "web", rules.Failover); obstacle != "" || !slices.Equal(g.Successor("web"), c["d3"].Addresses) {
 			t.Errorf("the obstacle is %q, and the successor %v", obstacle, g.Successor("web"))

@@ -44,7 +44,7 @@ func TestRequestedHoldEndsOnlyIfNoDirectorIsLeftToServe(t *testing.T) {
 		"there is no partner":              {serving.Cluster{}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m := &Monitor{Sources: sourcesOf(changed(backup), nil, connsync.State{})}
+			m := completeMonitor(&Monitor{Sources: sourcesOf(changed(backup), nil, connsync.State{})})
 			m.Others = func(context.Context) serving.Cluster { return c.others }
 			go m.watchHolds(t.Context())
 

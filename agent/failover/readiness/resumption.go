@@ -27,7 +27,7 @@ type Failovers interface {
 }
 
 func (y *Yielder) isRecalled(object spec.Subject) bool {
-	return object.Kind == spec.KindVRRPInstance && y.Failovers != nil && y.Failovers.Recalled(object.Name)
+	return object.Kind == spec.KindVRRPInstance && y.Failovers.Recalled(object.Name)
 }
 
 func (y *Yielder) forgetSuspensions() {

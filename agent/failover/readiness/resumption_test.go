@@ -26,13 +26,13 @@ func newHolderUnderReview() *holderUnderReview {
 	sources.Self = func(context.Context) *spec.Snapshot { return h.own }
 	sources.Others = func(context.Context) serving.Cluster { return serving.Cluster{"d2": h.other} }
 
-	h.Yielder = &Yielder{
-		Gate: New(Config{Sources: sources}), Polled: sources, Failovers: h,
+	h.Yielder = completeYielder(&Yielder{
+		Gate: newGate(Config{Sources: sources}), Polled: sources, Failovers: h,
 		Partners:  func() spec.Partners { return spec.Partners{"d2": "there"} },
 		Instances: func() map[string]time.Duration { return map[string]time.Duration{"web": time.Hour} },
 		Addresses: func() map[string]spec.AnycastAddressState { return nil },
 		Yield:     func(context.Context, spec.Subject, string) { h.act("yield") },
-	}
+	})
 	return h
 }
 

@@ -115,7 +115,7 @@ func TestOnlyTheFirstApplyCountsAsFilling(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		filled := spec.Desired{RealServers: spec.Servers[spec.RealServer]{"web": {netip.MustParseAddrPort("192.0.2.21:80"): {}}}}
-		g := New(Config{})
+		g := newGate(Config{})
 		g.NoteServices(spec.Desired{}, false)
 		for range 5 {
 			g.NoteServices(filled, true)
@@ -160,7 +160,7 @@ func TestPlannedFailoverNeedsASuccessorThatServes(t *testing.T) {
 		"connections are behind": {own: healthy, others: serving.Cluster{}, behind: true, reason: "open connections", took: successorWait},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			g, began := New(Config{Sources: Sources{
+			g, began := newGate(Config{Sources: Sources{
 				Self: func(context.Context) *spec.Snapshot {
 					return director(setup{state: spec.InstanceActive, priority: 150, server: c.own})
 				},

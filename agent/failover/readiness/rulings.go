@@ -29,9 +29,6 @@ func (g *Gate) Ruling(instance string, s spec.VRRPInstanceState) spec.Ruling {
 // publish replaces the rulings of a role. Each role has one caller.
 func (g *Gate) publish(role spec.InstanceState, decisions map[string]rules.Decision) {
 	before, after := g.rulings.replace(role, decisions)
-	if g.Ruled == nil {
-		return
-	}
 
 	for instance, r := range after {
 		if r != before[instance] {

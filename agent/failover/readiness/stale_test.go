@@ -85,7 +85,7 @@ func TestMonitorReportsASilentPeerAndForgetsWhatItHasGot(t *testing.T) {
 		own.MissedChanges = append(missedUpdate("d2", peer), spec.MissedChange{Director: "d2", Kind: spec.KindCheckScript, Key: "gone", Deleted: true})
 		own.Partners, own.MissedChanges = spec.Partners{"d2": "there"}, append(own.MissedChanges, missedUpdate("retired", peer)...)
 		forgotten := make(chan []spec.MissedChange, 100)
-		m := &Monitor{
+		m := completeMonitor(&Monitor{
 			Sources: Sources{
 				Self:        func(context.Context) *spec.Snapshot { return own },
 				Others:      func(context.Context) serving.Cluster { return serving.Cluster{"d2": peer} },
@@ -93,7 +93,7 @@ func TestMonitorReportsASilentPeerAndForgetsWhatItHasGot(t *testing.T) {
 			},
 			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return true },
 			Forget: func(settled []spec.MissedChange) { forgotten <- settled },
-		}
+		})
 		go func() { _ = m.Run(t.Context()) }()
 		if settled := <-forgotten; len(settled) != 2 || settled[0].Key != "gone" || settled[1].Director != "retired" {
 			t.Errorf("it forgets %v", settled)
@@ -121,7 +121,7 @@ func TestMonitorHoldsAnInstanceThatMissedANewVRID(t *testing.T) {
 			peer.VRRPInstances["web"] = changed
 			peer.MissedChanges = []spec.MissedChange{{Director: "d1", Kind: spec.KindVRRPInstance, Key: "web", ETag: own.ETagOf(spec.KindVRRPInstance, "web")}}
 			var heldUntil atomic.Int64
-			m := &Monitor{
+			m := completeMonitor(&Monitor{
 				Sources: Sources{
 					Self:        func(context.Context) *spec.Snapshot { return own },
 					Others:      func(context.Context) serving.Cluster { return serving.Cluster{"d2": peer} },
@@ -129,7 +129,7 @@ func TestMonitorHoldsAnInstanceThatMissedANewVRID(t *testing.T) {
 				},
 				Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
 				Hold: func(_ string, atMost time.Duration) { heldUntil.Store(time.Now().Add(atMost).UnixNano()) },
-			}
+			})
 			go func() { _ = m.Run(t.Context()) }()
 			for range 600 {
 				if time.Sleep(time.Second); heldUntil.Load() > time.Now().UnixNano() != want {
@@ -147,7 +147,7 @@ func TestMonitorHoldsAnInstanceThatRejectsTheActiveDirector(t *testing.T) {
 			own, peer := director(setup{state: spec.InstanceBackup, priority: 100, server: healthy}), director(setup{state: state, priority: 150, server: healthy})
 			var rejects, held atomic.Bool
 			wake := make(chan struct{})
-			m := &Monitor{
+			m := completeMonitor(&Monitor{
 				Sources: Sources{
 					Self:        func(context.Context) *spec.Snapshot { return own },
 					Others:      func(context.Context) serving.Cluster { return serving.Cluster{"d2": peer} },
@@ -156,7 +156,7 @@ func TestMonitorHoldsAnInstanceThatRejectsTheActiveDirector(t *testing.T) {
 				Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
 				Hold: func(string, time.Duration) { held.Store(true) }, Wake: wake,
 				Unauthenticated: func() []string { return map[bool][]string{true: {"web"}}[rejects.Load()] },
-			}
+			})
 			go func() { _ = m.Run(t.Context()) }()
 			synctest.Wait()
 			rejects.Store(true)
@@ -176,10 +176,10 @@ func TestMonitorQueriesUntilItIsKnownToBeCurrent(t *testing.T) {
 		keeper.MissedChanges = []spec.MissedChange{{Director: "d1", Kind: spec.KindVRRPInstance, Key: "web", ETag: own.ETagOf(spec.KindVRRPInstance, "web")}}
 		var peer atomic.Pointer[spec.Snapshot]
 		var queries, holds atomic.Bool
-		m := &Monitor{
+		m := completeMonitor(&Monitor{
 			Sources: sourcesOf(own, nil, connsync.State{}), Hold: func(string, time.Duration) { holds.Store(true) },
 			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
-		}
+		})
 		m.Others = func(context.Context) serving.Cluster { queries.Store(true); return serving.Cluster{"d2": peer.Load()} }
 		go func() { _ = m.Run(t.Context()) }()
 		for _, step := range []struct {

@@ -27,7 +27,7 @@ const (
 )
 
 // Yielder gives up the VIPs that this director holds although the table prefers another one. It reads the other directors only
-// after an election or Recheck, and while this one is failing, outdated or away. Only Failovers may be nil.
+// after an election or Recheck, and while this one is failing, outdated or away.
 //
 // A move starts when its reason has lasted long enough, fresh facts confirm it, and damping permits it. A review waits
 // for its moves, so two reviews never overlap.

@@ -39,8 +39,8 @@ func runHolderFor(t *testing.T, length time.Duration, own *spec.Snapshot, electi
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), length)
 		defer cancel()
-		_ = (&Yielder{
-			Gate: New(Config{Sources: sources}), Polled: sources, Partners: func() spec.Partners { return spec.Partners{"d2": "there"} },
+		_ = completeYielder(&Yielder{
+			Gate: newGate(Config{Sources: sources}), Polled: sources, Partners: func() spec.Partners { return spec.Partners{"d2": "there"} },
 			Instances: func() map[string]time.Duration {
 				if own.VRRPInstances == nil {
 					return nil
@@ -167,7 +167,7 @@ func TestYieldedInstancePreemptsAfterItsHoldDown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		reason := ""
-		g := New(Config{
+		g := newGate(Config{
 			Sources:    sourcesOf(director(setup{state: spec.InstanceBackup, priority: 150, server: healthy}), director(setup{state: spec.InstanceActive, priority: 100, server: healthy}), connsync.State{}),
 			ExpectMove: func() time.Duration { return 0 }, Addresses: Candidates{Waiting: func() map[string]time.Duration { return nil }},
 			Instances: Candidates{
@@ -195,11 +195,11 @@ func TestHolderStaysIfAnApplyReachesItDuringTheHandover(t *testing.T) {
 	t.Parallel()
 	own, other := director(setup{state: spec.InstanceActive, priority: 150, server: healthy}), backupDirector(100, healthy)
 	other.MissedChanges = missedUpdate("d1", own)
-	h := Yielder{
-		Gate:    New(Config{Sources: sourcesOf(own, other, connsync.State{})}),
+	h := completeYielder(&Yielder{
+		Gate:    newGate(Config{Sources: sourcesOf(own, other, connsync.State{})}),
 		Prepare: func(context.Context, spec.Subject) func() { other.MissedChanges = nil; return func() {} },
 		Yield:   func(context.Context, spec.Subject, string) { t.Error("it yields") },
-	}
+	})
 	if h.yield(t.Context(), web, choice{}); other.MissedChanges != nil {
 		t.Error("it does not hand over its connections first")
 	}

@@ -54,7 +54,7 @@ func isResponse(o spec.HandshakeOutcome) bool {
 // roles causes, so a stable pair sends none.
 func (p *poller) learnPath(ctx context.Context, instance string, here, there spec.ElectionState) {
 	path := ipPath{here.Interface, there.Source}
-	if p.Handshakes == nil || !path.source.IsValid() || p.isAPIAddress(path.source) {
+	if !path.source.IsValid() || p.isAPIAddress(path.source) {
 		return
 	}
 

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/neighbor"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -153,7 +154,8 @@ func newDirector(t *testing.T, network vrrp.Network, host byte, priority int) *d
 	config := vrrp.Standalone(links, network)
 	config.OnDoubt = func() { d.relay.Doubt() }
 	d.engine = vrrp.NewEngine(config)
-	d.relay = New(Config{Engine: d.engine, Partners: d, Neighbors: d, Handshakes: d})
+	d.relay = New(Config{Engine: d.engine, Partners: d, Neighbors: d, Handshakes: d,
+		Budget: neighbor.NewBudget(func(iface string) string { return iface })})
 	return d
 }
 

@@ -31,11 +31,10 @@ type Partners interface {
 type Config struct {
 	Engine   Engine
 	Partners Partners
-	// Neighbors is nil on a host without ARP and neighbor discovery. The Relay then does nothing.
+	// Neighbors and Budget are nil on a host without a network. The Relay then does nothing.
 	Neighbors neighbor.Network
-	// Budget never delays a probe of the Relay, because a late one causes a split brain. It may be nil.
-	Budget *neighbor.Budget
-	// Handshakes may be nil, and then ARP is proof enough.
+	// Budget never delays a probe of the Relay, because a late one causes a split brain.
+	Budget     *neighbor.Budget
 	Handshakes Handshakes
 }
 
