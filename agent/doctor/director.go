@@ -30,7 +30,7 @@ type Director struct {
 	// Down is the reason that the agent does not respond, and Unstartable the reason that it would fail to start. Both are
 	// nil for a healthy agent.
 	Down, Unstartable error
-	// Own is the snapshot that Desired is from. It may be nil.
+	// Own is the snapshot that Desired is from. Like Now, it is nil if the agent does not respond.
 	Own *spec.Snapshot
 	// Serving is the agent's verdict on the cluster's services. It is nil without an agent.
 	Serving *spec.Serving

@@ -200,6 +200,3 @@ func HostWarnings(d *Director) (all spec.Warnings) {
 	}
 	return all
 }
-
-// Warnings returns HostWarnings as text.
-func Warnings(d *Director) []string { return HostWarnings(d).Strings() }

@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -27,9 +26,6 @@ type zoneChange struct{ from, to string }
 func (d *Director) surveyFirewall(ctx context.Context) (*survey, error) {
 	if d.Own == nil {
 		return &survey{}, nil // agent_down reports it
-	}
-	if d.Run == nil {
-		return nil, errors.New("the firewall's rules cannot be read")
 	}
 
 	rules, err := firewall.Read(ctx, d.Run, firewall.AllSets)

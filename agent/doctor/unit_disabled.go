@@ -24,7 +24,7 @@ func unitDisabled() Cause {
 }
 
 func findUnitDisabled(ctx context.Context, d *Director) (spec.Warnings, error) {
-	if d.Own == nil || d.Run == nil || container.Inside() {
+	if d.Own == nil || container.Inside() {
 		return nil, nil
 	}
 	agents, err := process.Agents()

@@ -24,9 +24,9 @@ type Host struct {
 	Copies func(file string) []string
 	// Unit has the settings of the agent's service, which an operator may have relaxed.
 	Unit string
-	// Account returns what agent.hcl grants a command. It may be nil.
+	// Account returns what agent.hcl grants a command. It is nil before there is such a file, as during a conversion.
 	Account func(command []string) (_ Account, exists bool)
-	// Daemons returns the command lines of the running daemons. It may be nil.
+	// Daemons returns the command lines of the running daemons. It is nil for a conversion, which may run on any host.
 	Daemons func() [][]string
 }
 
