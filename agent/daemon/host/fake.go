@@ -2,6 +2,7 @@ package host
 
 import (
 	"context"
+	"errors"
 	"iter"
 	"math/rand/v2"
 	"net"
@@ -15,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/detour"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
@@ -58,7 +60,19 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		Facts:            func() (spec.Facts, error) { return spec.Facts{}, nil },
 		Close:            func() error { return nil },
 		NewSpeaker:       func(func()) bgp.Speaker { return bgp.NewMemory() },
+		Keepalived:       migration.NoKeepalived(),
+
+		DefaultRoutes:       func([]netip.Addr, spec.DefaultRoutes) (spec.DefaultRoutes, error) { return nil, errors.ErrUnsupported },
+		RecentNeighbors:     func(string) ([]netip.Addr, error) { return nil, nil },
+		UnresolvedNeighbors: func(string) int { return 0 },
+		UseOwnSource:        func(map[spec.Family][]string) error { return nil },
+		Clients:             func([]netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error) { return nil, nil },
+		Trace:               traceNothing,
 	}, err
+}
+
+func traceNothing() (stop func() map[vipprobe.Ports]vipprobe.Progress) {
+	return func() map[vipprobe.Ports]vipprobe.Progress { return nil }
 }
 
 // noNetwork has no interfaces, and no objection to any address.
@@ -86,12 +100,15 @@ func (noNetwork) Handshakes(context.Context, netip.AddrPort, int, map[netip.Addr
 	return spec.Unusable("it has no network")
 }
 
-// Simulation is a simulated host, from one boot to its shutdown. It has no netfilter. It has
-// neighbors if it also implements [neighbor.Network], and drains connections if it implements [detour.Network].
+// Simulation is a simulated host, from one boot to its shutdown. It has no netfilter.
 type Simulation interface {
 	check.Prober
 	hook.Notifier
 	Network
+	neighbor.Network
+	detour.Network
+
+	HasActivePeer(context.Context, spec.VRRPInstance) bool
 
 	// WriteToDisk runs a transaction of the state file when the disk is ready for it.
 	WriteToDisk(transaction func() error) error
@@ -116,11 +133,6 @@ type Simulation interface {
 	Firewall() *flows.Watch
 }
 
-// advertListener is a Simulation that provides Host.HasActivePeer.
-type advertListener interface {
-	HasActivePeer(context.Context, spec.VRRPInstance) bool
-}
-
 // Simulated returns the host of a simulation.
 func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h, err := Memory(c, store.InMemory())
@@ -130,18 +142,16 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	s.WrapWrites(sim.WriteToDisk)
 
 	h.Network = sim
-	h.Neighbors, _ = sim.(neighbor.Network)
+	h.Neighbors = sim
 	h.ARPBudget = neighbor.NewBudget(func(iface string) string { return iface })
-	h.Detours, _ = sim.(detour.Network)
+	h.Detours = sim
 	h.Forwards = true
 	h.Adverts = sim.Adverts()
 	h.NewSpeaker = sim.Speaker
 	h.Prober = sim
 	h.Jitter = sim.Jitter
 	h.Notifier = sim
-	if listener, ok := sim.(advertListener); ok {
-		h.HasActivePeer = listener.HasActivePeer
-	}
+	h.HasActivePeer = sim.HasActivePeer
 
 	h.Balances = true
 	h.Table = sim.Table()

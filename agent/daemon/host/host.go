@@ -63,7 +63,7 @@ type Host struct {
 	CheckProcess func() spec.FieldErrors
 	CheckFile    func(path string) spec.FieldErrors
 	CheckUnits   func(context.Context) spec.FieldErrors
-	// Keepalived keeps the agent off what a keepalived on this host manages. It is nil for a simulated host.
+	// Keepalived keeps the agent off what a keepalived on this host manages.
 	Keepalived *migration.Guard
 	// IntervalWarnings reports an advertisement interval that is too short for this host.
 	IntervalWarnings func(spec.VRRPInstance) spec.Warnings
@@ -75,6 +75,15 @@ type Host struct {
 	// Modules and PrepareReset are those of balance.Config.
 	Modules      func() (ipvs.Modules, error)
 	PrepareReset func([]ipvs.Op) (reset func())
+
+	// These four are the methods of neighbor.Kernel.
+	DefaultRoutes       func(vips []netip.Addr, former spec.DefaultRoutes) (spec.DefaultRoutes, error)
+	RecentNeighbors     func(iface string) ([]netip.Addr, error)
+	UnresolvedNeighbors func(iface string) int
+	UseOwnSource        func(interfaces map[spec.Family][]string) error
+	// Clients is sockdiag.Clients, and Trace is the method of vipprobe.Prober.
+	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
+	Trace   func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
 
 	// The following are passed to components, which treat nil as absent.
 	Neighbors     neighbor.Network
@@ -88,27 +97,18 @@ type Host struct {
 	Facts        func() (spec.Facts, error)
 	Connections  func() iter.Seq[conntable.Entry]
 	CloseSockets func(local []netip.AddrPort) (closed int, _ error)
-	// Clients is sockdiag.Clients, or nil.
-	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
 
 	// RouteObstacles is the method of link.Kernel, and nil on other hosts.
 	RouteObstacles func(routes []spec.VirtualRoute, vips []netip.Prefix) []spec.RouteError
 
-	// These four are methods of neighbor.Kernel, and nil on other hosts.
-	DefaultRoutes       func(vips []netip.Addr, former spec.DefaultRoutes) (spec.DefaultRoutes, error)
-	RecentNeighbors     func(iface string) ([]netip.Addr, error)
-	UnresolvedNeighbors func(iface string) int
-	UseOwnSource        func(interfaces map[spec.Family][]string) error
-
-	// HasActivePeer is that of package onlink. It is nil if Neighbors cannot find other hosts that have a VIP.
+	// HasActivePeer is that of package onlink. It is nil if Neighbors is.
 	HasActivePeer func(context.Context, spec.VRRPInstance) bool
 
 	// Detours is nil if the host cannot drain the connections of a VIP.
 	Detours detour.Network
 
-	// Visit and Trace are the methods of vipprobe.Prober, and nil on other hosts.
+	// Visit is the method of vipprobe.Prober, and nil on a host without packet sockets.
 	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
-	Trace func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
 
 	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)

@@ -32,7 +32,7 @@ type Ledger interface {
 
 // Tracker follows the default routes. It has no loop of its own.
 type Tracker struct {
-	// Read is nil on a host without routes.
+	// Read is DefaultRoutes of neighbor.Kernel.
 	Read   func(vips []netip.Addr, former spec.DefaultRoutes) (spec.DefaultRoutes, error)
 	VIPs   func() []netip.Addr
 	Boot   string
@@ -59,7 +59,7 @@ func (t *Tracker) Routes() spec.DefaultRoutes {
 
 // Observe reads the routes. It does nothing while an earlier call still waits for the kernel or the disk.
 func (t *Tracker) Observe() {
-	if t.Read == nil || !t.observing.TryLock() {
+	if !t.observing.TryLock() {
 		return
 	}
 	defer t.observing.Unlock()

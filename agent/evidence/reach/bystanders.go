@@ -33,7 +33,7 @@ func (w *Watcher) nextBystander(n *network, partners []netip.Addr) []netip.Addr 
 		return w.layout.neighbors(n.attachment, others, maxBystanders)
 	}
 
-	if len(b.queue) == 0 && w.Recent != nil {
+	if len(b.queue) == 0 {
 		recent, _ := w.Recent(n.iface) // without them, the routers and partners decide
 		b.own = usable(recent, b.own)
 		b.queue = slices.Concat(usable(b.borrowed), b.own)

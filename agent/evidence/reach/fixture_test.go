@@ -105,6 +105,9 @@ func (p *pair) newDirector(name, partner, address string, state spec.InstanceSta
 			defer d.lock()()
 			return d.recent, nil
 		},
+		Unresolved:   func(string) int { return 0 },
+		UseOwnSource: func(map[spec.Family][]string) error { return nil },
+		OnRound:      func() {},
 		Changed: func() {
 			defer d.lock()()
 			d.moved = d.moved || d.network().ReachedBy != ""

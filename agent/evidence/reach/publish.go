@@ -117,7 +117,7 @@ func (w *Watcher) useOwnSource(interfaces map[spec.Family][]string) {
 
 	mayHaveLeftovers := w.ownSource == nil && w.anyNetwork(func(n *network) bool { return n.yields })
 	isCurrent := maps.EqualFunc(interfaces, w.ownSource, slices.Equal) && !mayHaveLeftovers && !w.ownSourceFailed
-	if isCurrent || w.UseOwnSource == nil {
+	if isCurrent {
 		return
 	}
 

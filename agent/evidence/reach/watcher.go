@@ -48,18 +48,17 @@ type Config struct {
 	Engine     Engine
 	Links      Links
 	Interfaces func() (map[string]spec.NetworkInterface, error)
-	// Neighbors may be nil, and then nothing is watched.
+	// Neighbors sends the probes, and Budget paces them. Both are nil on a host without a network, where nothing is watched.
 	Neighbors neighbor.Network
-	// Budget paces the probes. It may be nil.
-	Budget *neighbor.Budget
-	// Recent, Unresolved and UseOwnSource are the methods of neighbor.Kernel. They may be nil.
+	Budget    *neighbor.Budget
+	// Recent, Unresolved and UseOwnSource are the methods of neighbor.Kernel.
 	Recent       func(iface string) ([]netip.Addr, error)
 	Unresolved   func(iface string) int
 	UseOwnSource func(interfaces map[spec.Family][]string) error
 	// Partners returns the other directors, and Ask calls Neighborhood on one of them.
 	Partners func() spec.Partners
 	Ask      func(ctx context.Context, partner string) (_ *spec.Neighborhood, responded bool)
-	// OnRound is called on another goroutine in each round that has a network. It may be nil.
+	// OnRound is called on another goroutine in each round that has a network.
 	OnRound func()
 	// Changed is called when a result of State has changed. It must not block.
 	Changed func()
@@ -208,7 +207,7 @@ func (w *Watcher) round(ctx context.Context) {
 	if reconfigured || routesAreOld {
 		w.sizeBudget()
 	}
-	if w.OnRound != nil && len(w.networks) > 0 {
+	if len(w.networks) > 0 {
 		w.background.Go(w.OnRound)
 	}
 	if w.rounds == 0 {
@@ -219,7 +218,7 @@ func (w *Watcher) round(ctx context.Context) {
 	thorough := w.anyNetwork(func(n *network) bool { return n.silence.misses > 0 })
 	concurrently(w.dueNetworks(thorough), func(n *network) {
 		n.probed = time.Now()
-		if n.isTroubled() && w.Unresolved != nil {
+		if n.isTroubled() {
 			w.Budget.LeaveToKernel(n.iface, w.Unresolved(n.iface))
 		}
 

@@ -27,7 +27,7 @@ func (w *Watcher) identify(ctx context.Context, v vip, mac string) identity {
 	w.mu.Unlock()
 
 	isDue := mac != "" && known.replies+1 >= confirmAfter
-	if w.Desired == nil || !isDue {
+	if !isDue {
 		return identity{}
 	}
 

@@ -33,7 +33,7 @@ const (
 
 // Config is what a Watcher needs.
 type Config struct {
-	// Network may be nil, and then nothing is watched.
+	// Network is nil on a host without one, where nothing is watched.
 	Network Network
 	// States, Status and Reannounce are the methods of vrrp.Engine.
 	Status     func(instance string) (spec.VRRPInstanceStatus, bool)
@@ -43,7 +43,7 @@ type Config struct {
 	HasActivePeer func(context.Context, spec.VRRPInstance) bool
 	// OnPartner reports whether another director manages a VIP.
 	OnPartner func(context.Context, netip.Addr) bool
-	// Desired returns the objects of this director. It may be nil, and then no stranger is identified as a real server.
+	// Desired returns the objects of this director.
 	Desired func() spec.Desired
 	// Changed is called when a result of Warnings has changed. It must not block.
 	Changed func()

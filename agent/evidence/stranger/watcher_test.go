@@ -25,8 +25,8 @@ type lan struct {
 	mac       net.HardwareAddr
 	addresses []string
 	observer  func(neighbor.Reply)
-	// desired is what the director has, and may be nil.
-	desired func() spec.Desired
+	// desired is what the director has.
+	desired atomic.Pointer[spec.Desired]
 
 	gone                  atomic.Bool
 	rounds, announcements atomic.Int32
@@ -73,8 +73,9 @@ func instanceWith(address string) spec.VRRPInstance {
 // watch runs a Watcher whose VIP is the host's first address.
 func (l *lan) watch(t *testing.T, state spec.InstanceState) *Watcher {
 	t.Helper()
+	l.desired.Store(&spec.Desired{})
 	w := New(Config{
-		Network: l, Desired: l.desired, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
+		Network: l, Desired: func() spec.Desired { return *l.desired.Load() }, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		States: func() map[string]spec.InstanceState { return map[string]spec.InstanceState{"web": state} },
 		Status: func(string) (s spec.VRRPInstanceStatus, _ bool) {
 			s.Since = time.Unix(l.lastMove.Load(), 0)
@@ -207,9 +208,7 @@ func TestAdviceKeepsTheVIPOnARealServer(t *testing.T) {
 		"directors are servers": {spec.DirectRouting, []string{own, server}, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var desired atomic.Pointer[spec.Desired]
-			desired.Store(&spec.Desired{})
-			l := &lan{mac: otherMAC, addresses: []string{onLink, server}, desired: func() spec.Desired { return *desired.Load() }}
+			l := &lan{mac: otherMAC, addresses: []string{onLink, server}}
 			w := l.watch(t, spec.InstanceActive)
 			time.Sleep(10 * time.Second)
 
@@ -223,7 +222,7 @@ func TestAdviceKeepsTheVIPOnARealServer(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			desired.Store(&d)
+			l.desired.Store(&d)
 			time.Sleep(3 * time.Second)
 
 			got := w.Warnings("web")

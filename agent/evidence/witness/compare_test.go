@@ -35,7 +35,7 @@ func TestOnlyARegressionIsLost(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newDirector(st.State())
-				w := New(f, func() bool { return true }, true)
+				w := newWitness(f)
 				f.results["d2"] = test.before
 				baseline, _ := w.Before(t.Context(), Scope{Service: "web"}, nil)
 				if f.results["d2"] = test.after; test.change != nil {
@@ -69,7 +69,7 @@ func TestBaselineDoesNotWaitForWhatIsKnownToBeSilent(t *testing.T) {
 func TestBaselineHasBusyPortsAndWhatAnUnconfirmedWriteHad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newDirector(withoutService())
-		w, ssh := New(f, func() bool { return true }, true), netip.MustParseAddrPort("192.0.2.11:22")
+		w, ssh := newWitness(f), netip.MustParseAddrPort("192.0.2.11:22")
 		scope := Scope{After: f.desired, Busy: []netip.AddrPort{endpoint, ssh}}
 		first, _ := w.Before(t.Context(), scope, nil)
 		f.results["d2"] = silent
@@ -91,7 +91,7 @@ func TestBaselineHasTheNewServicePortsOfAnActiveInstance(t *testing.T) {
 	} {
 		f := newDirector(withoutService())
 		test.change(f)
-		w := New(f, func() bool { return true }, true)
+		w := newWitness(f)
 		baseline, _ := w.Before(t.Context(), Scope{After: withoutService(`"service_ports":["80","53/udp"]`)}, nil)
 		if len(baseline) != test.want {
 			t.Errorf("%s: the baseline is %v, want %d endpoints", name, baseline, test.want)
@@ -104,7 +104,7 @@ func TestBaselineProvesOnlyAWitnessThatSucceeds(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := newDirector(st.State())
 			f.results["d2"] = before
-			w := New(f, func() bool { return true }, true)
+			w := newWitness(f)
 			if w.Before(t.Context(), Scope{Service: "web"}, nil); w.records[socket{endpoint: endpoint}].proven["d2"] != proven {
 				t.Errorf("after %+v, d2 is proven: %t", before, !proven)
 			}

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
@@ -139,7 +141,7 @@ func (f *fakeDirector) Table() iter.Seq[conntable.Entry] {
 func run(t *testing.T, f *fakeDirector, test func(*testing.T, *Witness)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := New(f, func() bool { return true }, true)
+		w := newWitness(f)
 		f.host.install(w)
 		ctx, stop := context.WithCancel(t.Context())
 		var running sync.WaitGroup
@@ -154,4 +156,17 @@ func run(t *testing.T, f *fakeDirector, test func(*testing.T, *Witness)) {
 // withoutService returns a VIP that the director's own programs serve.
 func withoutService(options ...string) spec.Desired {
 	return st.With(spec.Desired{}, st.Instance("vi", 100, options...))
+}
+
+// newWitness returns a Witness on a host that has no firewall and no client filters, and whose traces show nothing.
+func newWitness(d Director) *Witness {
+	w := New(d, func() bool { return true }, true)
+	w.Admit = func([]netip.Addr) bool { return false }
+	w.Firewall = func(spec.Protocol, netip.AddrPort, netip.AddrPort) (_, _ firewall.Fate) {
+		return firewall.Passes, firewall.Passes
+	}
+	w.Trace = func() func() map[vipprobe.Ports]vipprobe.Progress {
+		return func() map[vipprobe.Ports]vipprobe.Progress { return nil }
+	}
+	return w
 }

@@ -20,7 +20,7 @@ const handshakeRate = 2000
 // queryCost is how many handshakes a UDP query counts as. It reaches the program, and has a packet socket of its own.
 const queryCost = 10
 
-// Prober is the witness's own side: it connects to VIPs that another director holds. Only Visit may be nil.
+// Prober is the witness's own side: it connects to VIPs that another director holds.
 type Prober struct {
 	Enabled func() bool
 	// States returns the stored and the running state.
@@ -32,7 +32,8 @@ type Prober struct {
 	// Addresses returns the host's own addresses.
 	Addresses  func() []netip.Addr
 	Handshakes func(ctx context.Context, to netip.AddrPort, count int, virtual map[netip.Addr]bool) spec.Handshakes
-	// Visit is that of vipprobe.Prober.
+	// Visit is that of vipprobe.Prober. It is nil on a host without packet sockets, which can only make Handshakes: it sends no
+	// UDP query, and no probe to a VIP that it has itself.
 	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
 	// Instance returns the state of a VRRP instance.
 	Instance func(name string) spec.VRRPInstanceState

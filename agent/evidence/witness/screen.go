@@ -18,9 +18,9 @@ type trace struct {
 
 // traceIf calls probe, with a trace if one is wanted.
 func (w *Witness) traceIf(wanted bool, probe func()) trace {
-	if !wanted || w.Trace == nil {
+	if !wanted {
 		probe()
-		return trace{attempted: wanted}
+		return trace{}
 	}
 
 	stop := w.Trace()
@@ -55,7 +55,7 @@ func (w *Witness) screen(t target, seen observation, tr trace) observation {
 	}
 
 	var fate, elsewhere firewall.Fate
-	if w.Firewall != nil && seen.Client.IsValid() {
+	if seen.Client.IsValid() {
 		fate, elsewhere = w.Firewall(t.socket().protocol(), seen.Client, t.endpoint)
 	}
 	if fate == firewall.Drops {

@@ -72,9 +72,6 @@ func (w *Witness) admit(learned sources) bool {
 	}
 	w.sources = learned
 
-	if w.Admit == nil {
-		return false
-	}
 	addresses := slices.SortedFunc(maps.Values(learned), netip.Addr.Compare)
 	return w.Admit(slices.Compact(addresses))
 }

@@ -17,7 +17,7 @@ func TestProbeIsRepeatedOnlyIfAFilterMayHaveDroppedIt(t *testing.T) {
 			return result
 		}
 		f := newDirector(st.State())
-		w := New(f, func() bool { return true }, true)
+		w := newWitness(f)
 		for _, step := range []struct {
 			name, partner string
 			result        spec.Handshakes

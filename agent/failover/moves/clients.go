@@ -10,10 +10,6 @@ import (
 type clientsByEndpoint = map[netip.AddrPort][]netip.AddrPort
 
 func (p *Probation) listClients(_ context.Context, endpoints []netip.AddrPort) clientsByEndpoint {
-	if p.config.Clients == nil {
-		return nil
-	}
-
 	clients, _ := p.config.Clients(endpoints) // without them, only the witness counts
 	return clients
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Config is what a Probation needs. All fields but Clients are required.
+// Config is what a Probation needs.
 type Config struct {
 	// Name is this director's name.
 	Name    string

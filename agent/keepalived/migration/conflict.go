@@ -18,9 +18,6 @@ type conflict struct {
 // Survey looks for a keepalived that has started since the agent got its objects, and records the result for Warnings. It
 // returns a warning for the log if it cannot check.
 func (g *Guard) Survey(own spec.Desired) (unchecked spec.Warnings) {
-	if g == nil {
-		return nil
-	}
 	if isEmpty(own) {
 		g.conflict.Store(nil)
 		return nil
@@ -47,9 +44,6 @@ func (g *Guard) Survey(own spec.Desired) (unchecked spec.Warnings) {
 // Warnings returns what the last Survey has found, until that keepalived exits. It never waits for a survey, because the other
 // directors read the status during a failover.
 func (g *Guard) Warnings() spec.Warnings {
-	if g == nil {
-		return nil
-	}
 	if found := g.conflict.Load(); found != nil && found.runs() {
 		return spec.Warnings{found.warning}
 	}

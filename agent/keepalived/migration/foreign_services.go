@@ -17,7 +17,7 @@ const verdictLifetime = time.Minute
 
 // MayManage reports whether some foreign IPVS services may belong to a running keepalived, as they do during a migration.
 func (g *Guard) MayManage(services []string) bool {
-	if g == nil || len(services) == 0 {
+	if len(services) == 0 {
 		return false
 	}
 	if last := g.services.Load(); last != nil && slices.Equal(last.services, services) && time.Since(last.at) < verdictLifetime {

@@ -16,7 +16,6 @@ import (
 )
 
 // Guard lets a plan pass on a host whose keepalived still runs, rejects its apply there, and reports a keepalived that returns.
-// A nil Guard finds no keepalived.
 type Guard struct {
 	read     func() (sighting, error)
 	conflict atomic.Pointer[conflict]
@@ -31,15 +30,16 @@ type Guard struct {
 // NewGuard returns a guard for this host.
 func NewGuard() *Guard { return &Guard{read: readSighting} }
 
+// NoKeepalived returns the guard of a fake host, which shares nothing with a keepalived on this one.
+func NoKeepalived() *Guard {
+	return &Guard{read: func() (sighting, error) { return sighting{}, ErrNotRunning }}
+}
+
 // rereadAfter keeps an apply with thousands of objects from listing the processes for each one.
 const rereadAfter = 500 * time.Millisecond
 
 // current returns the running keepalived.
 func (g *Guard) current() (sighting, error) {
-	if g == nil {
-		return sighting{}, ErrNotRunning
-	}
-
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.readAt) > rereadAfter {
