@@ -24,7 +24,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"sync/atomic"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/listener"
@@ -45,18 +44,11 @@ const stateFile = "state.db"
 // Agent is a director's daemon. New opens its resources, and Run runs it.
 type Agent struct {
 	parts
-
-	control *net.UnixListener // may be nil
-
+	upgrader *upgrader
 	// from is the running agent that this one takes over from, or nil. awaiting is closed when the engine is ready for
 	// that agent's instances.
 	from     *handover.Predecessor
 	awaiting <-chan struct{}
-	// program replaces this process in an upgrade.
-	program            *handover.Program
-	onSuccessorStarted func(pid int)
-	upgrades           chan upgrade
-	handedOver         atomic.Bool
 
 	started chan struct{} // closed once the agent is serving
 }
@@ -82,7 +74,7 @@ func New(c config.Config, version string, log *slog.Logger) (*Agent, error) {
 	if err := a.open(a.openHost); err != nil {
 		return nil, errors.Join(err, a.Close())
 	}
-	a.openControl()
+	a.upgrader.openControl()
 	return a, nil
 }
 
@@ -120,7 +112,7 @@ func newAgent(c config.Config, version string, log *slog.Logger, from *handover.
 		parts:    parts{sys: s},
 		from:     from,
 		started:  make(chan struct{}),
-		upgrades: make(chan upgrade),
+		upgrader: &upgrader{sys: s, requests: make(chan upgradeRequest)},
 	}
 
 	// The handlers do not exist yet, so the listeners get functions that return them.
@@ -170,7 +162,7 @@ func (a *Agent) Close() error {
 	if s.Host != nil {
 		errs = append(errs, s.Host.Close())
 	}
-	if s.Events != nil && !a.handedOver.Load() {
+	if s.Events != nil && !a.upgrader.handedOver.Load() {
 		errs = append(errs, s.Store.SaveEventRevision(s.Events.Status().Revision))
 	}
 	if s.Store != nil {

@@ -36,46 +36,46 @@ type Upgraded struct {
 }
 
 // openControl opens the socket. The agent works without it, too, and can then be upgraded with SIGUSR2.
-func (a *Agent) openControl() {
-	if a.sys.Config.Dataplane == config.DataplaneMemory {
+func (u *upgrader) openControl() {
+	if u.sys.Config.Dataplane == config.DataplaneMemory {
 		return
 	}
 
-	l, err := a.sys.Listeners.Sockets.Open("control", "unix://"+filepath.Join(a.sys.Config.StateDir, controlFile))
+	l, err := u.sys.Listeners.Sockets.Open("control", "unix://"+filepath.Join(u.sys.Config.StateDir, controlFile))
 	if err != nil {
-		a.sys.Log.Warn("lvs-agent upgrade will not find this agent; send SIGUSR2 to upgrade it", "error", err)
+		u.sys.Log.Warn("lvs-agent upgrade will not find this agent; send SIGUSR2 to upgrade it", "error", err)
 		return
 	}
-	a.control = l.(*net.UnixListener)
+	u.control = l.(*net.UnixListener)
 }
 
 // listenForCommands serves the control socket until the context is done.
-func (a *Agent) listenForCommands(ctx context.Context) {
-	if a.control == nil {
+func (u *upgrader) listenForCommands(ctx context.Context) {
+	if u.control == nil {
 		return
 	}
 
-	stop := context.AfterFunc(ctx, func() { _ = a.control.SetDeadline(time.Unix(1, 0)) })
+	stop := context.AfterFunc(ctx, func() { _ = u.control.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 
 	var handlers sync.WaitGroup
 	defer handlers.Wait()
 	for {
-		conn, err := a.control.Accept()
+		conn, err := u.control.Accept()
 		if ctx.Err() != nil {
 			return
 		}
 		if err != nil {
-			a.sys.Log.Warn("the control socket no longer accepts commands", "error", err)
+			u.sys.Log.Warn("the control socket no longer accepts commands", "error", err)
 			return
 		}
 
-		handlers.Go(func() { a.serveCommand(ctx, conn) })
+		handlers.Go(func() { u.serveCommand(ctx, conn) })
 	}
 }
 
 // serveCommand responds to the one request of a connection, and closes it.
-func (a *Agent) serveCommand(ctx context.Context, conn net.Conn) {
+func (u *upgrader) serveCommand(ctx context.Context, conn net.Conn) {
 	defer func() { _ = conn.Close() }()
 
 	_ = conn.SetReadDeadline(time.Now().Add(controlTimeout))
@@ -84,7 +84,7 @@ func (a *Agent) serveCommand(ctx context.Context, conn net.Conn) {
 		return
 	}
 
-	result, err := a.Upgrade(ctx)
+	result, err := u.upgrade(ctx)
 	if err != nil {
 		result = Upgraded{Error: err.Error()}
 	}

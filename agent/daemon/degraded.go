@@ -67,7 +67,7 @@ func (a *Agent) runDegraded(ctx context.Context) error {
 		}
 		return nil
 	})
-	api.Go(func() error { a.listenForCommands(serving); return nil })
+	api.Go(func() error { a.upgrader.listenForCommands(serving); return nil })
 
 	close(a.started)
 	return api.Wait()

@@ -58,10 +58,10 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 		stopAPI(httpserver.ErrPaused)
 		stopHooks(nil)
 		a.sys.Tenure.Save()
-		if handedOver := a.handOver(ctx, *next); handedOver {
+		if handedOver := a.upgrader.handOver(ctx, *next); handedOver {
 			stop()
 			components.Go(func() error { stopDrains(nil); return nil })
-			a.awaitComponents(components)
+			a.upgrader.awaitComponents(components)
 			return ErrHandedOver
 		}
 		stopHooks = tasks.detach(ctx, notifying)
@@ -121,13 +121,13 @@ func (a *Agent) start(ctx, working context.Context) error {
 }
 
 // awaitStopOrUpgrade returns a process that is ready to take over, or nil once ctx is done or a component has failed.
-func (a *Agent) awaitStopOrUpgrade(ctx, working context.Context) *upgrade {
+func (a *Agent) awaitStopOrUpgrade(ctx, working context.Context) *upgradeRequest {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stop := context.AfterFunc(working, cancel)
 	defer stop()
 
-	return a.awaitUpgrade(ctx)
+	return a.upgrader.awaitUpgrade(ctx)
 }
 
 // releaseKernel removes our services and settings from the kernel, or leaves them there, according to on_stop.

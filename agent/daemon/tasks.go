@@ -51,7 +51,7 @@ func (a *Agent) tasks() tasks {
 		{assisting, "sync connections", s.Learner.Run},
 		{assisting, "relay adverts", s.Relay.Run},
 
-		{observing, "accept upgrade commands", neverFails(a.listenForCommands)},
+		{observing, "accept upgrade commands", neverFails(a.upgrader.listenForCommands)},
 		{observing, "apply commits", a.applier.Run},
 		{observing, "end expired stages", s.Verifier.Run},
 		{observing, "exchange database promotions", s.Lineage.Run},

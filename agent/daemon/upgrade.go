@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -61,8 +63,20 @@ type history struct {
 	Hooks uint64 `json:"hooks"`
 }
 
-// upgrade is a request to be upgraded.
-type upgrade struct {
+// upgrader is the running agent's side of an in-place upgrade. upgrade_successor.go has the other side.
+type upgrader struct {
+	sys *system.System
+	// control is nil if the socket for commands could not be opened.
+	control *net.UnixListener
+	// program replaces this process. It is nil before Upgradable.
+	program            *handover.Program
+	onSuccessorStarted func(pid int)
+
+	requests   chan upgradeRequest
+	handedOver atomic.Bool
+}
+
+type upgradeRequest struct {
 	next    *handover.Successor
 	outcome chan<- error
 	result  *Upgraded
@@ -71,27 +85,29 @@ type upgrade struct {
 // Upgradable sets the program that Upgrade starts, and a function that is called with the PID of the new process before
 // this one exits. Call it before Run.
 func (a *Agent) Upgradable(p handover.Program, onStarted func(pid int)) {
-	a.program, a.onSuccessorStarted = &p, onStarted
+	a.upgrader.program, a.upgrader.onSuccessorStarted = &p, onStarted
 }
 
 // Upgrade starts the program, with the configuration as it is on disk, and hands over to it. After an error this agent
 // keeps running. Otherwise Run returns ErrHandedOver and leaves the kernel unchanged.
-func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
+func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) { return a.upgrader.upgrade(ctx) }
+
+func (u *upgrader) upgrade(ctx context.Context) (Upgraded, error) {
 	switch {
-	case a.sys.Config.Dataplane == config.DataplaneMemory:
+	case u.sys.Config.Dataplane == config.DataplaneMemory:
 		return Upgraded{}, errNothingToHandOver
-	case a.sys.Store.Degraded() != nil:
-		return Upgraded{}, fmt.Errorf("there is no state to hand over: %w", a.sys.Store.Degraded())
+	case u.sys.Store.Degraded() != nil:
+		return Upgraded{}, fmt.Errorf("there is no state to hand over: %w", u.sys.Store.Degraded())
 	case container.Inside() || os.Getpid() == 1:
 		return Upgraded{}, errInContainer
-	case a.program == nil:
+	case u.program == nil:
 		return Upgraded{}, errors.New("no program is configured to replace this agent")
 	}
 
 	outcome := make(chan error, 1)
 	result := &Upgraded{}
 	select {
-	case a.upgrades <- upgrade{outcome: outcome, result: result}:
+	case u.requests <- upgradeRequest{outcome: outcome, result: result}:
 	case <-ctx.Done():
 		return Upgraded{}, context.Cause(ctx)
 	}
@@ -102,26 +118,26 @@ func (a *Agent) Upgrade(ctx context.Context) (Upgraded, error) {
 
 // awaitUpgrade returns when an upgrade has been requested and the new process is prepared. It returns nil when the context
 // is done.
-func (a *Agent) awaitUpgrade(ctx context.Context) *upgrade {
+func (u *upgrader) awaitUpgrade(ctx context.Context) *upgradeRequest {
 	for {
 		select {
 		case <-ctx.Done():
 			return nil
-		case u := <-a.upgrades:
-			a.sys.Log.Info("starting a new agent to replace this one", "program", a.program.Path)
-			next, err := a.startNext(ctx)
+		case request := <-u.requests:
+			u.sys.Log.Info("starting a new agent to replace this one", "program", u.program.Path)
+			next, err := u.startNext(ctx)
 			if err != nil {
-				a.upgradeFailed(u, err)
+				u.upgradeFailed(request, err)
 				continue
 			}
-			u.next = next
-			return &u
+			request.next = next
+			return &request
 		}
 	}
 }
 
-func (a *Agent) startNext(ctx context.Context) (*handover.Successor, error) {
-	next, err := handover.Start(*a.program, statePath(a.sys.Config), a.sys.Listeners.Sockets.List())
+func (u *upgrader) startNext(ctx context.Context) (*handover.Successor, error) {
+	next, err := handover.Start(*u.program, statePath(u.sys.Config), u.sys.Listeners.Sockets.List())
 	if err != nil {
 		return nil, err
 	}
@@ -133,31 +149,31 @@ func (a *Agent) startNext(ctx context.Context) (*handover.Successor, error) {
 }
 
 // upgradeFailed logs a failed upgrade and reports it to the requester.
-func (a *Agent) upgradeFailed(u upgrade, err error) {
+func (u *upgrader) upgradeFailed(request upgradeRequest, err error) {
 	err = fmt.Errorf("%w: the old agent keeps running", err)
-	a.sys.Log.Error("the upgrade failed", "error", err)
-	u.outcome <- err
+	u.sys.Log.Error("the upgrade failed", "error", err)
+	request.outcome <- err
 }
 
 // handOver hands over to the new process, or resumes on failure. The API and the hooks are stopped meanwhile.
-func (a *Agent) handOver(ctx context.Context, u upgrade) (done bool) {
-	resume, err := a.handOverComponents(ctx, u.next)
+func (u *upgrader) handOver(ctx context.Context, request upgradeRequest) (done bool) {
+	resume, err := u.handOverComponents(ctx, request.next)
 	if err != nil {
-		u.next.Kill()
+		request.next.Kill()
 		resume()
-		a.upgradeFailed(u, err)
+		u.upgradeFailed(request, err)
 		return false
 	}
 
-	*u.result = Upgraded{PID: u.next.PID(), Version: u.next.Version(), Final: true}
-	a.sys.Log.Info("another agent has taken over", "pid", u.result.PID, "version", u.result.Version)
-	u.outcome <- nil
+	*request.result = Upgraded{PID: request.next.PID(), Version: request.next.Version(), Final: true}
+	u.sys.Log.Info("another agent has taken over", "pid", request.result.PID, "version", request.result.Version)
+	request.outcome <- nil
 	return true
 }
 
 // handOverComponents suspends and hands over each component in turn. After an error, call resume once the new process has
 // exited.
-func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor) (resume func(), err error) {
+func (u *upgrader) handOverComponents(ctx context.Context, next *handover.Successor) (resume func(), err error) {
 	var undo []func()
 	resume = func() {
 		for i := range undo {
@@ -166,23 +182,23 @@ func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor
 	}
 
 	// Only one process may write to the kernel and the state file.
-	a.sys.Announcer.Suspend(context.WithoutCancel(ctx))
-	undo = append(undo, a.sys.Announcer.Continue)
-	table, err := a.sys.Balancer.Suspend(ctx)
+	u.sys.Announcer.Suspend(context.WithoutCancel(ctx))
+	undo = append(undo, u.sys.Announcer.Continue)
+	table, err := u.sys.Balancer.Suspend(ctx)
 	if err != nil {
 		return resume, err
 	}
-	undo = append(undo, a.sys.Balancer.Continue)
+	undo = append(undo, u.sys.Balancer.Continue)
 
-	a.sys.Settings.Suspend()
-	undo = append(undo, a.sys.Settings.Continue, a.sys.Rules.Suspend())
+	u.sys.Settings.Suspend()
+	undo = append(undo, u.sys.Settings.Continue, u.sys.Rules.Suspend())
 
-	if err := a.sys.Store.Suspend(); err != nil {
+	if err := u.sys.Store.Suspend(); err != nil {
 		return resume, err
 	}
-	undo = append(undo, func() { a.reopenState(ctx) })
+	undo = append(undo, func() { u.reopenState(ctx) })
 
-	state := runtimeState{Checks: a.sys.Checker.Snapshot(), Table: table, Away: a.sys.Announcer.Away(), Databases: a.sys.Lineage.Snapshot()}
+	state := runtimeState{Checks: u.sys.Checker.Snapshot(), Table: table, Away: u.sys.Announcer.Away(), Databases: u.sys.Lineage.Snapshot()}
 	if err := next.Send(handover.State, state); err != nil {
 		return resume, err
 	}
@@ -191,8 +207,8 @@ func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor
 	}
 
 	// VRRP is last, so that elections pause only for this one exchange.
-	undo = append(undo, a.sys.Engine.Continue, a.sys.Host.Links.SuspendRenewal())
-	instances, err := a.sys.Engine.Suspend()
+	undo = append(undo, u.sys.Engine.Continue, u.sys.Host.Links.SuspendRenewal())
+	instances, err := u.sys.Engine.Suspend()
 	if err != nil {
 		return resume, err
 	}
@@ -204,58 +220,58 @@ func (a *Agent) handOverComponents(ctx context.Context, next *handover.Successor
 		return resume, err
 	}
 
-	a.finishHandover(next)
+	u.finishHandover(next)
 	return resume, nil
 }
 
 // finishHandover gives the new process the rest once it has taken over. The handover can no longer be undone, so errors are
 // only logged.
-func (a *Agent) finishHandover(next *handover.Successor) {
-	a.handedOver.Store(true)
-	a.sys.Listeners.Sockets.SetUnlinkOnClose(false)
-	a.onSuccessorStarted(next.PID())
+func (u *upgrader) finishHandover(next *handover.Successor) {
+	u.handedOver.Store(true)
+	u.sys.Listeners.Sockets.SetUnlinkOnClose(false)
+	u.onSuccessorStarted(next.PID())
 
 	var last history
-	last.Events, last.Revision = a.sys.Events.Snapshot()
-	last.Hooks = a.sys.Hooks.LastRevision()
+	last.Events, last.Revision = u.sys.Events.Snapshot()
+	last.Hooks = u.sys.Hooks.LastRevision()
 	if err := next.Send(handover.Rest, last); err != nil {
-		a.sys.Log.Warn("the events of this agent are lost", "error", err)
+		u.sys.Log.Warn("the events of this agent are lost", "error", err)
 	}
 
-	for _, ledger := range a.sys.Store.PostponedLedgers() {
-		a.sys.Log.Info("what this agent observed during the handover is not stored", "kind", ledger)
+	for _, ledger := range u.sys.Store.PostponedLedgers() {
+		u.sys.Log.Info("what this agent observed during the handover is not stored", "kind", ledger)
 	}
-	if err := a.sys.Store.RemoveCopy(); err != nil {
-		a.sys.Log.Warn("a copy of the state is left behind", "error", err)
+	if err := u.sys.Store.RemoveCopy(); err != nil {
+		u.sys.Log.Warn("a copy of the state is left behind", "error", err)
 	}
 	next.Release()
 }
 
 // awaitComponents waits up to exitTimeout for the components to stop. They are no longer needed after a handover.
-func (a *Agent) awaitComponents(parts *errgroup.Group) {
+func (u *upgrader) awaitComponents(parts *errgroup.Group) {
 	ended := make(chan error, 1)
 	go func() { ended <- parts.Wait() }()
 	select {
 	case err := <-ended:
 		if err != nil {
-			a.sys.Log.Warn("shutdown of the old agent failed", "error", err)
+			u.sys.Log.Warn("shutdown of the old agent failed", "error", err)
 		}
-		a.sys.Log.Info("the old agent has stopped", "name", a.sys.Config.Name)
+		u.sys.Log.Info("the old agent has stopped", "name", u.sys.Config.Name)
 	case <-time.After(exitTimeout):
-		a.sys.Log.Warn("the old agent is exiting although some of its components have not stopped")
+		u.sys.Log.Warn("the old agent is exiting although some of its components have not stopped")
 	}
 }
 
 // reopenState opens the state again after a failed handover. Nothing can be changed without it, so it tries until it
 // succeeds.
-func (a *Agent) reopenState(ctx context.Context) {
+func (u *upgrader) reopenState(ctx context.Context) {
 	for {
-		err := a.sys.Store.Continue()
+		err := u.sys.Store.Continue()
 		if err == nil {
-			a.sys.Wake(system.HandoverFailed)
+			u.sys.Wake(system.HandoverFailed)
 			return
 		}
-		a.sys.Log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)
+		u.sys.Log.Error("the state cannot be reopened yet; changes are rejected until then", "error", err)
 		if !goroutine.Sleep(ctx, reopenRetry) {
 			return
 		}

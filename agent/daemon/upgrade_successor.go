@@ -33,7 +33,7 @@ func NewSuccessor(
 	if err := a.sys.Listeners.Open(nil); err != nil {
 		return nil, err
 	}
-	a.openControl()
+	a.upgrader.openControl()
 	if err := from.Confirm(handover.Prepared, version); err != nil {
 		return nil, err
 	}
