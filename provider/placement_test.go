@@ -2,7 +2,6 @@ package provider
 
 import (
 	"fmt"
-	"net/http"
 	"strings"
 	"testing"
 
@@ -12,7 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// An older provider records no placement. Neither does one that has only the object's directors, so that stands in for it.
+// A provider that has only the object's directors records no placement.
 func TestUnchangedResourceRecordsItsPlacement(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, o objectCase, d1, _ *testDirector, block string) {
@@ -35,12 +34,8 @@ func TestUnchangedResourceRecordsItsPlacement(t *testing.T) {
 func TestDirectorWithoutObjectsLearnsItsPartners(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	directors["d2"].setFault(func(w http.ResponseWriter, _ *http.Request) bool {
-		_, _ = w.Write([]byte(`{"version":"test","partners":{}}`)) // the client may be gone
-		return true
-	})
 	runSteps(t, resource.TestStep{Config: providerBlock(directors) + replaceOnce(t, goodScript, "{\n", "{\n  directors = [\"d1\"]\n")})
-	if sent := directors["d2"].takeRequests("PUT /v1/partners"); len(sent) != 1 {
-		t.Errorf("d2 received %v, want its partners once", sent)
+	if sent := directors["d2"].partnerLists.Load(); sent != 1 {
+		t.Errorf("d2 received its partners %d times, want once", sent)
 	}
 }

@@ -230,16 +230,16 @@ func TestObjectWithANewNameAndAddressIsReplaced(t *testing.T) {
 	)
 }
 
-func TestOlderAgentThatCannotRenameIsNamedAtPlan(t *testing.T) {
+func TestRejectedRenameIsReportedAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	block := providerBlock(directors)
 	runSteps(t,
 		resource.TestStep{Config: block + namedConfig("web", "web")},
 		resource.TestStep{PreConfig: func() {
-			older := failRequests(http.MethodPost, http.StatusNotFound, `{"type":"about:blank","status":404,"detail":"nothing is there"}`)
+			reject := failRequests(http.MethodPost, http.StatusNotFound, `{"type":"about:blank","status":404,"detail":"nothing is there"}`)
 			directors["d2"].setFault(func(w http.ResponseWriter, r *http.Request) bool {
-				return strings.HasSuffix(r.URL.Path, "/rename") && older(w, r)
+				return strings.HasSuffix(r.URL.Path, "/rename") && reject(w, r)
 			})
 		}, Config: block + namedConfig("outside", "www"), PlanOnly: true,
 			ExpectError: errorWith("On d2: nothing is there. " + deletedOrOlder)},

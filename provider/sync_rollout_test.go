@@ -19,12 +19,6 @@ func TestChangeOfConnectionSyncReachesAllDirectorsOrNone(t *testing.T) {
 	apply(8848)
 
 	// Without traffic, d1 gets a change first.
-	olderAgent := func(w http.ResponseWriter, r *http.Request) bool {
-		if r.URL.Path == "/v1/writable" {
-			http.NotFound(w, r)
-		}
-		return r.URL.Path == "/v1/writable"
-	}
 	for _, step := range []struct {
 		name   string
 		fault  func(http.ResponseWriter, *http.Request) bool
@@ -33,7 +27,7 @@ func TestChangeOfConnectionSyncReachesAllDirectorsOrNone(t *testing.T) {
 	}{
 		{"its write fails", hangUpOnWrites, "On d2: no response", 8848},
 		{"it is skipped", hangUp, "d2 would keep the previous settings", 8848},
-		{"it cannot test its disk", olderAgent, "lvs_ipvs_settings.all: update", 8849},
+		{"it is back", nil, "lvs_ipvs_settings.all: update", 8849},
 	} {
 		directors["d2"].setFault(step.fault)
 		if output := apply(8849); !strings.Contains(output, step.output) {

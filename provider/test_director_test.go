@@ -45,6 +45,8 @@ type testDirector struct {
 	routers    httpapi.Routers
 	// busy gives each real server in the IPVS table an open connection.
 	busy atomic.Bool
+	// partnerLists counts the lists of partners that it was sent.
+	partnerLists atomic.Int32
 
 	mu         sync.Mutex
 	fault      func(w http.ResponseWriter, r *http.Request) (handled bool)
@@ -114,6 +116,14 @@ func (d *testDirector) openAgent(c config.Config) {
 
 func (d *testDirector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	request := r.Method + " " + r.URL.RequestURI()
+
+	// The agent must not learn of its partners: see conditions.
+	if request == "PUT /v1/partners" {
+		d.partnerLists.Add(1)
+		w.WriteHeader(http.StatusNoContent)
+		return
+	}
+
 	d.log.add(d.name + " " + request)
 	d.mu.Lock()
 	d.requests = append(d.requests, request)

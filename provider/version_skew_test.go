@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/terraform-plugin-testing/helper/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // failRequests returns a fault that responds to requests of a method with a problem.
@@ -142,30 +144,16 @@ func (a *newerResponse) Write(b []byte) (int, error) {
 	return a.ResponseWriter.Write(b)
 }
 
-func TestOlderAgentWithoutPlanNotesGetsTransfers(t *testing.T) {
+func TestAgentBeforeTheOldestSupportedReleaseIsNamedAtPlan(t *testing.T) {
 	t.Parallel()
-	is := layout{service: "web", form: "count", early: true, servers: []int{21, 22}}
-	directors, w := startServing(t, is)
-	keepServing(t, directors, 21, 22)
-	d := directors["d2"]
-	d.setFault(func(w http.ResponseWriter, r *http.Request) bool {
-		for _, name := range []string{"Run", "Workspace", "Replan", "Creates"} {
-			r.Header.Del("Terraform-" + name)
-		}
-		if r.URL.Path != "/v1/snapshot" {
-			return false
-		}
-		r.Header.Del("If-None-Match")
-		r.Header.Del("Accept-Encoding")
-		snapshot := httptest.NewRecorder()
-		d.api.ServeHTTP(snapshot, r)
-		_, _ = w.Write([]byte(strings.Replace(snapshot.Body.String(), `"plan_notes"`, `"unknown"`, 1))) // the client may be gone
-		return true
-	})
-	is.servers = []int{20, 21, 22}
-	w.run(t, is.hcl(), "apply", "-auto-approve")
-	wantServing(t, directors, 20, 21, 22)
-	if sent := d.takeRequests("POST /v1/plan-notes"); len(sent) > 0 {
-		t.Errorf("the older agent received %v", sent)
-	}
+	directors := newDirectors(t, "d1", "d2")
+	directors["d1"].report(func(s *spec.Status) { s.Version = "0.10.0-dev.20270101000000+g1234567" })
+	directors["d2"].report(func(s *spec.Status) { s.Version = "0.8.0" })
+	config := providerBlock(directors, `on_unreachable = "warn"`) + goodScript
+
+	wantRejection(t, config, "director d2 runs lvs-agent 0.8.0, but this provider requires 0.9.0 or later")
+	wantNoWrites(t, directors)
+
+	directors["d2"].report(func(s *spec.Status) { s.Version = "0.9.0" })
+	runSteps(t, resource.TestStep{Config: config})
 }

@@ -172,7 +172,7 @@ func TestHalfDoneChangeThatStopsAdvertsIsUndoneOrWarnedOf(t *testing.T) {
 	if output := apply(); !strings.Contains(output, "On d1: no response") || directors["d2"].store.Desired().VRRPInstances["web"].VirtualRouterID != 51 {
 		t.Errorf("the backup was not restored: %s", output)
 	}
-	directors["d2"].setFault(func(w http.ResponseWriter, r *http.Request) bool { // an older agent
+	directors["d2"].setFault(func(w http.ResponseWriter, r *http.Request) bool { // it cannot undo the write
 		if r.URL.Path == "/v1/undo" {
 			http.NotFound(w, r)
 		}

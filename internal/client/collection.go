@@ -85,7 +85,7 @@ func (c Collection[Spec, State]) path(key string, operation ...string) []string 
 type PutOptions struct {
 	// DryRun changes nothing. The response includes warnings, and references that do not resolve yet.
 	DryRun bool
-	// Verify has the director try the change first. IsRegression recognizes a rejection. Older agents ignore it.
+	// Verify has the director try the change first. IsRegression recognizes a rejection.
 	Verify bool
 	// TrackersMayFail overrides a rejection that TripsTracker recognizes.
 	TrackersMayFail bool
@@ -180,26 +180,12 @@ func (c Collection[Spec, State]) Put(ctx context.Context, key string, v Spec,
 	if err != nil {
 		return nil, fmt.Errorf("encode %s %s: %w", c.kind.Kind, key, err)
 	}
-	omitted := spec.SecretsLeftOut(&v)
 
 	op := c.op("put", key)
 	if o.DryRun {
 		op = c.op("check", key)
 	}
-	object, err := c.object(ctx, op, c.putRequest(key, body, omitted, o))
-	if err != nil {
-		return nil, err
-	}
-
-	// An agent that keeps omitted secrets reports their fates in a dry run.
-	if o.DryRun && omitted.Versioned() && object.Secrets == nil {
-		return nil, &Error{Director: c.client.name, Op: op, Problem: spec.Problem{
-			Status: http.StatusUnprocessableEntity,
-			Detail: "its agent is older than this provider and would remove an omitted secret: " +
-				"upgrade lvs-agent there, or set the secret",
-		}}
-	}
-	return object, nil
+	return c.object(ctx, op, c.putRequest(key, body, spec.SecretsLeftOut(&v), o))
 }
 
 // putRequest translates the options of a Put to query parameters and headers.

@@ -18,7 +18,7 @@ type Exchange struct {
 	Err    error
 	// Duration is the time until the response headers arrived.
 	Duration time.Duration
-	// Staged has the stages that a write has left. Agents before 0.9.0 report none.
+	// Staged has the stages that a write has left.
 	Staged spec.StagedWrites
 }
 

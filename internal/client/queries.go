@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -24,7 +23,7 @@ func OmitsTraffic(ctx context.Context) bool {
 	return omit
 }
 
-// Serving reads whether the cluster's services are served and redundant. An older agent responds with status 404.
+// Serving reads whether the cluster's services are served and redundant.
 func (c *Client) Serving(ctx context.Context) (*spec.Serving, error) {
 	var s spec.Serving
 	const op = "read whether the services are served"
@@ -52,14 +51,8 @@ func (c *Client) Connections(ctx context.Context, f spec.ConnectionFilter) (t sp
 	return t, err
 }
 
-var errAgentTooOld = errors.New("the running agent is too old for this: run lvs-agent upgrade on that director")
-
 func (c *Client) query(ctx context.Context, op, route string, query url.Values, out any) error {
-	err := c.call(ctx, op, request{method: http.MethodGet, path: []string{"v1", route}, query: query}, out)
-	if IsStatus(err, http.StatusNotFound) {
-		return errors.Join(err, errAgentTooOld)
-	}
-	return err
+	return c.call(ctx, op, request{method: http.MethodGet, path: []string{"v1", route}, query: query}, out)
 }
 
 // parameters are query parameters or headers. Empty ones are not sent.

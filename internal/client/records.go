@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"net/http"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -41,8 +40,5 @@ func records[Record any](ctx context.Context, c *Client, op string, r request) (
 		Items []Record `json:"items"`
 	}
 	err := c.call(ctx, op, r, &list)
-	if IsStatus(err, http.StatusNotFound) || IsStatus(err, http.StatusMethodNotAllowed) {
-		return nil, errors.Join(err, errAgentTooOld)
-	}
 	return list.Items, err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Witness has the director connect to endpoints that another one holds. An older agent responds with status 404.
+// Witness has the director connect to endpoints that another one holds.
 func (c *Client) Witness(ctx context.Context, r spec.WitnessRequest) (report spec.WitnessReport, err error) {
 	query := url.Values{"endpoints": {spec.Join(r.Endpoints, ",")}, "handshakes": {strconv.Itoa(r.Handshakes)}}
 	if r.UDP {

@@ -35,11 +35,6 @@ func SecretsLeftOut(v any) (left LeftOut) {
 	return left
 }
 
-// Versioned reports whether one of the secrets has a version: then there is or was a secret.
-func (l LeftOut) Versioned() bool {
-	return slices.ContainsFunc(l, func(s secretField) bool { return s.version != 0 })
-}
-
 // SecretFate is the outcome for a secret that a request omits.
 type SecretFate string
 

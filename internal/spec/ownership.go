@@ -107,9 +107,6 @@ func (s *Snapshot) OwnershipOf(kind Kind, key string) OwnershipReport {
 	return s.Ownerships.Get(kind, key)
 }
 
-// RecordsPlacement reports whether the agent stores Ownership.Directors. The same release added missed changes.
-func (s *Snapshot) RecordsPlacement() bool { return s.MissedChanges != nil }
-
 // Omits reports whether the object is placed only on other directors than the one with this name in the provider.
 func (o Ownership) Omits(director string) bool {
 	return o.Directors != "" && !slices.Contains(strings.Split(o.Directors, ","), director)

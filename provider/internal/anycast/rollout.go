@@ -17,7 +17,7 @@ import (
 // sessions excludes such steps of all other resources.
 func peerRollout(ctx context.Context, c rollout.Change[spec.BGPPeer]) (plan rollout.Plan) {
 	now := currentView(ctx, c.Cluster)
-	if !c.Cluster.Verify || !now.verifies(c.Keep) {
+	if !c.Cluster.Verify || !now.hasAll(c.Keep) {
 		return oneAtATime(ctx, c, announcedTo)
 	}
 
@@ -59,7 +59,7 @@ func peerCreation(ctx context.Context, c rollout.Change[spec.BGPPeer]) rollout.P
 // that advertise it go first: only they can detect a mistake.
 func addressRollout(ctx context.Context, c rollout.Change[spec.AnycastAddress]) (plan rollout.Plan) {
 	now := currentView(ctx, c.Cluster)
-	if !c.Cluster.Verify || !now.verifies(c.Keep) {
+	if !c.Cluster.Verify || !now.hasAll(c.Keep) {
 		return oneAtATime(ctx, c, func(s *spec.Snapshot, key string) []string {
 			// A renumbered address is not guarded: it cannot return before Terraform has moved its virtual servers.
 			if current := s.AnycastAddresses[key].Spec; len(current.Renumbered(c.Want(""))) > 0 {

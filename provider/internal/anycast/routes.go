@@ -91,9 +91,9 @@ func currentView(ctx context.Context, c *cluster.Cluster) view {
 	return c.CurrentSnapshots(ctx)
 }
 
-// verifies reports whether all of these directors are reachable and can verify a change.
-func (v view) verifies(directors []*cluster.Director) bool {
-	return !slices.ContainsFunc(directors, func(d *cluster.Director) bool { return v[d.Name] == nil || !v[d.Name].Verifies })
+// hasAll reports whether all of these directors are reachable.
+func (v view) hasAll(directors []*cluster.Director) bool {
+	return !slices.ContainsFunc(directors, func(d *cluster.Director) bool { return v[d.Name] == nil })
 }
 
 func (v view) without(directors ...*cluster.Director) view {

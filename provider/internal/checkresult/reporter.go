@@ -53,8 +53,7 @@ func (r *Reporter) Report(ctx context.Context, w Write) diag.Diagnostics {
 		w.refresh(ctx, seen)
 	}
 
-	// A failure is read again too, because older agents do not say that it predates the write.
-	if seen.has(pending) || seen.has(failed) {
+	if seen.has(pending) {
 		w.refresh(ctx, seen)
 	}
 

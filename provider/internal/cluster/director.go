@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -75,11 +76,27 @@ func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 
 	if !d.hasRead {
 		d.read, d.etag, d.readErr = d.Client.SnapshotIfChanged(ctx, "")
+		if d.readErr == nil && isTooOld(d.read.Version) {
+			d.readErr = fmt.Errorf("director %s runs lvs-agent %s, but this provider requires 0.%d.0 or later: upgrade that agent first",
+				d.Name, d.read.Version, oldestMinorVersion)
+			d.read = nil
+		}
 		d.readAt = time.Now()
 		// A canceled read implies nothing about the director, so the next caller reads again.
 		d.hasRead = !errors.Is(d.readErr, context.Canceled)
 	}
 	return d.read, d.readErr
+}
+
+// oldestMinorVersion identifies the first release that has every route and header that the provider relies on. An older agent
+// would ignore some of them, and so apply a change without its safeguards.
+const oldestMinorVersion = 9
+
+// isTooOld reports whether an agent predates that release. A build without a version number, such as "dev", does not.
+func isTooOld(version string) bool {
+	var minor int
+	_, err := fmt.Sscanf(version, "0.%d.", &minor)
+	return err == nil && minor < oldestMinorVersion
 }
 
 // Snapshots returns the shared snapshots of several directors.

@@ -50,8 +50,7 @@ func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 			return none, err
 		}
 
-		olderAgent := s.Partners == nil
-		if olderAgent || len(s.Partners) > 0 {
+		if len(s.Partners) > 0 {
 			return none, nil
 		}
 		return none, d.Client.SetPartners(ctx, d.wantedPartners(ctx, s.Partners))
@@ -62,8 +61,8 @@ func (c *Cluster) IntroduceOthers(ctx context.Context, placedOn []string) {
 	}
 }
 
-// SetPartners sends the director the endpoints of the others, unless it has them, is too old to accept them, or the
-// token is limited. Only the first call has an effect.
+// SetPartners sends the director the endpoints of the others, unless it has them or the token is limited.
+// Only the first call has an effect.
 func (d *Director) SetPartners(ctx context.Context) {
 	if d.Partners != nil {
 		d.partnersSent.Do(func() { d.sendPartners(ctx) })
@@ -77,8 +76,7 @@ func (d *Director) sendPartners(ctx context.Context) {
 		return
 	}
 
-	olderAgent := s.Partners == nil
-	if olderAgent || s.Limited {
+	if s.Limited {
 		return
 	}
 

@@ -22,11 +22,7 @@ func TestPartnersAreSentWhenTheyChange(t *testing.T) {
 			partnersSent = append(partnersSent, r.URL.Path+" "+known)
 			return
 		}
-		partners := ""
-		if known != "" {
-			partners = `,"partners":` + known
-		}
-		_, _ = io.WriteString(w, `{"version":"test"`+partners+`}`)
+		_, _ = io.WriteString(w, `{"version":"test","partners":`+known+`}`)
 	}))
 	t.Cleanup(server.Close)
 	apply := func(others ...string) {
@@ -52,8 +48,6 @@ func TestPartnersAreSentWhenTheyChange(t *testing.T) {
 	apply("d2")  // nothing has changed
 	apply("new") // it is renamed
 	apply()      // it is removed
-	known = ""   // an agent that knows no partners
-	apply("d2")
 	want := []string{
 		`/v1/partners {"d2":"https://192.0.2.12:8443"}`, `/v1/partners {"new":"https://192.0.2.12:8443"}`, `/v1/partners {}`,
 	}

@@ -198,18 +198,14 @@ func TestCompoundEditIncludesWhatAFailedNoteHad(t *testing.T) {
 	}
 }
 
-func TestLargeEditIsSplitAndOlderAgentsGetNone(t *testing.T) {
+func TestLargeEditIsSplit(t *testing.T) {
 	large := spec.RealServerGroup{Servers: map[string]spec.RealServer{}}
 	for n := range byte(200) {
 		large.Servers[st.Address(n+3).String()] = spec.DefaultRealServer()
 	}
-	for current, want := range map[bool]int{true: 202, false: 0} {
-		s := st.Snapshot(st.State())
-		s.PlanNotes = current
-		c, directors := clusterstub.New(t, s)
-		err := planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &large})(t.Context(), &Plan{State: &state.State{}}, c)
-		if got := len(strings.Fields(announced(t, directors[0]))); got != want || err != nil {
-			t.Errorf("%d servers announced, want %d: %v", got, want, err)
-		}
+	c, directors := clusterstub.New(t, st.Snapshot(st.State()))
+	err := planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &large})(t.Context(), &Plan{State: &state.State{}}, c)
+	if got := len(strings.Fields(announced(t, directors[0]))); got != 202 || err != nil {
+		t.Errorf("%d servers announced, want 202: %v", got, err)
 	}
 }

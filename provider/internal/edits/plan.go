@@ -55,10 +55,10 @@ func (e OptionalNoteError) Unwrap() error { return e.error }
 // Recorder records the change of one kind of object.
 type Recorder[Spec any] func(*Director, Change[Spec])
 
-// Record records a change, and sends the notes that have become necessary. Older agents get none.
+// Record records a change, and sends the notes that have become necessary.
 func (record Recorder[Spec]) Record(ctx context.Context, p *Plan, c *cluster.Cluster, d *cluster.Director, change Change[Spec]) error {
 	snapshot, err := d.Snapshot(ctx)
-	if err != nil || !snapshot.PlanNotes {
+	if err != nil {
 		// Another step reports an unreachable director, or it may be skipped.
 		return nil
 	}

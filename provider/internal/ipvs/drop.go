@@ -29,7 +29,7 @@ func mayDrop(id cluster.ObjectID) func(context.Context, *cluster.Director) error
 		}
 		err := departure.Until(ctx, func() (bool, error) {
 			s, err := d.FreshSnapshot(ctx)
-			return err == nil && (!s.Verifies || !servesWith(s, d.KeyOf(id))), err
+			return err == nil && !servesWith(s, d.KeyOf(id)), err
 		})
 		if !wait.IsTimeout(err) || ctx.Err() != nil {
 			return err

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
@@ -65,11 +64,10 @@ func (r *clusterResource[Spec, State, M]) Delete(ctx context.Context, req resour
 	}
 
 	removed, blocked := r.deleteEverywhere(ctx, m, targets, deletion{
-		owner:     o,
-		plan:      plan,
-		recreated: private.Get(ctx, req.Private, privateCreates) == m.Key(),
-		release:   len(move.Keeps) > 0,
-		down:      down,
+		owner:   o,
+		plan:    plan,
+		release: len(move.Keeps) > 0,
+		down:    down,
 	})
 	if blocked != nil {
 		r.addErrors(&resp.Diagnostics, req.State.Schema.Type(), m, "Delete", removed.Errs())
@@ -96,8 +94,6 @@ type deletion struct {
 	owner ownership.Owner
 	// plan is the ID of the plan, or "" if it is not known.
 	plan string
-	// recreated means that the plan replaces the resource under the same key.
-	recreated bool
 	// release gives up ownership, but leaves the object in service.
 	release bool
 	// down has the directors that get no request, with the reason.
@@ -169,7 +165,7 @@ func (r *clusterResource[Spec, State, M]) deleteOn(ctx context.Context, director
 
 		owner := del.owner
 		if tainted {
-			owner, err = r.taintedOwner(ctx, d, key, del)
+			owner, err = r.taintedOwner(ctx, d, key)
 			if err != nil {
 				return "", err
 			}
@@ -232,22 +228,11 @@ func (r *clusterResource[Spec, State, M]) destroy(ctx context.Context, d *cluste
 }
 
 // taintedOwner returns the owner to destroy a tainted resource with, since Terraform drops its private state.
-func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *cluster.Director, key string,
-	del deletion,
-) (ownership.Owner, error) {
+func (r *clusterResource[Spec, State, M]) taintedOwner(ctx context.Context, d *cluster.Director, key string) (ownership.Owner, error) {
 	s, err := d.FreshSnapshot(ctx)
 	if err != nil {
 		return ownership.Owner{}, err
 	}
 
-	o := ownership.Owner{ID: cmp.Or(s.Ownerships.Get(r.kind.specKind(), key).Owner, rand.Text())}
-	if del.recreated && !s.PlanNotes {
-		// Without the transfer, the object would be deleted and created again. That is unavoidable only with an agent
-		// that predates owners.
-		err := d.Client.PlanTransfer(ctx, spec.PlannedTransfer{Plan: del.plan, Kind: r.kind.specKind(), Key: key, Owner: o.ID})
-		if err != nil && !client.IsStatus(err, http.StatusNotFound) && !isConflict(err) {
-			return o, err
-		}
-	}
-	return o, nil
+	return ownership.Owner{ID: cmp.Or(s.Ownerships.Get(r.kind.specKind(), key).Owner, rand.Text())}, nil
 }

@@ -14,14 +14,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
 )
 
-// Keys of the private state that reach only the destroy of a plan: its ID, and the key that a replacement creates.
-const (
-	privatePlan    = "plan"
-	privateCreates = "creates"
-)
+// privatePlan is the key of the plan's ID in the private state. It reaches only the destroy of that plan.
+const privatePlan = "plan"
 
 // planDestroy records on the directors which parts of the object other resources of the same plan take over. Those stay in service.
 func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req resource.ModifyPlanRequest,
@@ -86,7 +82,6 @@ func (r *clusterResource[Spec, State, M]) planNewOwner(ctx context.Context, req 
 	object := r.kind.id(m.Key())
 	former := ownership.Read(ctx, resp.Private)
 	next := ownership.Heir{Creates: ownership.FingerprintOf(ctx, req.Config)}
-	private.Set(ctx, &resp.Diagnostics, resp.Private, privateCreates, object.Key)
 
 	for _, d := range directors {
 		// If this resource has already been planned to keep the object, Terraform is now planning its replacement.

@@ -12,8 +12,7 @@ import (
 )
 
 // showStalePlacement reports drift where a director expects the object on other directors than the resource specifies,
-// which causes false alarms in its status. That happens after an import, and after a write by an older provider or to an
-// older agent. Any update corrects the record.
+// which causes false alarms in its status. That happens after an import. Any update corrects the record.
 func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context, m M, o ownership.Owner,
 	statuses map[string]*placement.Status,
 ) {
@@ -30,7 +29,7 @@ func (r *clusterResource[Spec, State, M]) showStalePlacement(ctx context.Context
 			continue
 		}
 		s, err := d.Snapshot(ctx)
-		if err != nil || !s.RecordsPlacement() {
+		if err != nil {
 			continue
 		}
 
@@ -69,7 +68,7 @@ func (r *clusterResource[Spec, State, M]) hasOutgrownRecord(ctx context.Context,
 // recordsAllDirectors reports whether a director has recorded that this resource puts its object on every director.
 func (r *clusterResource[Spec, State, M]) recordsAllDirectors(ctx context.Context, d *cluster.Director, key string, o ownership.Owner) bool {
 	s, err := d.Snapshot(ctx)
-	if err != nil || !s.RecordsPlacement() {
+	if err != nil {
 		return false
 	}
 

@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
@@ -49,14 +47,9 @@ func (r *Run) reportSkippedUpdates(ctx context.Context, diags *diag.Diagnostics)
 
 func warnOfUnreportedSkips(diags *diag.Diagnostics, errs map[string]error) {
 	for _, director := range slices.Sorted(maps.Keys(errs)) {
-		reason := errs[director].Error()
-		if client.IsStatus(errs[director], http.StatusNotFound) {
-			reason = "its agent is older than 0.8.0"
-		}
-
 		diags.AddWarning("Director May Wait for a Skipped Update", fmt.Sprintf("Terraform skips an update whose unknown values are "+
-			"unchanged, and director %s could not be notified: %s. Keep the previous servers running until a plan shows no "+
-			"incomplete change.", director, reason))
+			"unchanged, and director %s could not be notified: %v. Keep the previous servers running until a plan shows no "+
+			"incomplete change.", director, errs[director]))
 	}
 }
 

@@ -64,8 +64,7 @@ func (l *Log) lock(ctx context.Context, directors []*cluster.Director) (unlock f
 
 	l.mu.Lock()
 	for name, s := range snapshots {
-		olderAgent := s.MissedChanges == nil
-		if l.keepers[name] != nil || olderAgent {
+		if l.keepers[name] != nil {
 			continue
 		}
 
@@ -104,7 +103,7 @@ func (l *Log) Record(ctx context.Context, m spec.MissedChange, result string) (r
 
 	remembered, err := l.send(ctx, m.Director, spec.MissedChanges{Remember: []spec.MissedChange{m}})
 	if !remembered && err == nil {
-		err = errors.New("no other director is reachable and has an lvs-agent that is recent enough to record it")
+		err = errors.New("no other director is reachable to record it")
 	}
 	if err != nil {
 		warnOfUnrecorded(&l.failures, m, remembered, err)

@@ -83,7 +83,6 @@ func TestUnstoredRecordIsAWarning(t *testing.T) {
 	up := st.Snapshot(st.State())
 	clusterstub.Run(t, map[string]test{
 		"no keeper":         {want: "no other director is reachable"},
-		"older agent":       {d1: &spec.Snapshot{Version: "old"}, want: "recent enough"},
 		"rejected":          {d1: up, want: "409"},
 		"one keeper of two": {d1: up, d3: up, remembered: true, want: "If it returns while"},
 	}, func(t *testing.T, c test) {

@@ -129,30 +129,15 @@ func TestCreateLeavesANoteOnEverythingItWouldTakeOver(t *testing.T) {
 	}
 }
 
-func TestOlderAgentGetsOnlyTransfers(t *testing.T) {
-	type test struct {
-		current             bool
-		owner, intent, want string
+func TestNoteAloneTransfersNothing(t *testing.T) {
+	cluster, directors := clusterstub.New(t, ownedBy("old"))
+	p := NewTransfers(cluster, &planned.State{})
+	err := p.SendNote(t.Context(), cluster.Directors["d1"], NewNote(service("web"), spec.PlanIntent{Keeps: true}))
+
+	sent := directors[0].Writes()
+	if transferred := p.AwaitTransfer(t.Context(), "d1", service("web")); len(sent) != 1 || sent[0].Path != "plan-notes" || err != nil || transferred {
+		t.Errorf("sent %v; transferred: %t, %v", sent, transferred, err)
 	}
-	clusterstub.Run(t, map[string]test{
-		"current agent":        {true, "old", `"keeps":true`, "plan-notes"},
-		"collision":            {false, "old", `"keeps":true`, ""},
-		"move":                 {false, "old", `"keeps":true,"destroys":true`, "transfers"},
-		"destroy":              {false, "old", `"destroys":true`, ""},
-		"destroy of an import": {false, "", `"destroys":true`, "transfers"},
-	}, func(t *testing.T, c test) {
-		s := ownedBy(c.owner)
-		s.PlanNotes = c.current
-		cluster, directors := clusterstub.New(t, s)
-		p, got := NewTransfers(cluster, &planned.State{}), ""
-		err := p.SendNote(t.Context(), cluster.Directors["d1"], NewNote(service("web"), st.Decode[spec.PlanIntent](c.intent)))
-		for _, w := range directors[0].Writes() {
-			got += w.Path
-		}
-		if transferred := p.AwaitTransfer(t.Context(), "d1", service("web")); got != c.want || err != nil || transferred {
-			t.Errorf("sent %q, want %q; transferred: %t, %v", got, c.want, transferred, err)
-		}
-	})
 }
 
 func TestWantedBy(t *testing.T) {

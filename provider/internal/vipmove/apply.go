@@ -274,7 +274,8 @@ func matching(ctx context.Context, directors []*cluster.Director, has func(*spec
 // readMoves returns the moves that the directors report now.
 func readMoves(ctx context.Context, c *cluster.Cluster, plan string) (moves []move, _ error) {
 	all := slices.Collect(maps.Values(c.Directors))
-	directors := matching(ctx, all, func(s *spec.Snapshot) bool { return s.MovesVIPs || s.SharesVIPs })
+	isReachable := func(*spec.Snapshot) bool { return true }
+	directors := matching(ctx, all, isReachable)
 	read := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) ([]spec.VIPMove, error) {
 		return d.Client.VIPMoves(ctx, c.Origin, plan)
 	})

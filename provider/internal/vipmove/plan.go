@@ -45,10 +45,10 @@ type Change struct {
 	After spec.Desired
 }
 
-// Record records a change, and sends the notes that have become necessary. Older agents get none.
+// Record records a change, and sends the notes that have become necessary.
 func (p *Plan) Record(ctx context.Context, c *cluster.Cluster, d *cluster.Director, change Change) error {
 	snapshot, err := d.Snapshot(ctx)
-	if err != nil || !snapshot.SharesVIPs {
+	if err != nil {
 		return nil //nolint:nilerr // another step reports the director, or it may be skipped
 	}
 
