@@ -52,7 +52,8 @@ type PlanNote struct {
 	Caller string `json:"-"`
 	// ReadOnly marks a note whose caller lacks the rights to carry it out.
 	ReadOnly bool `json:"read_only,omitzero"`
-	// Unbound marks a note from a PlannedTransfer, which does not describe the resource that its plan creates.
+	// Unbound marks a stored note of a provider before 0.3.0, which describes neither its workspace nor the resource that its plan
+	// creates. No request adds one, and no apply infers its plan from one. It may still be a Claim.
 	Unbound bool `json:"unbound,omitzero"`
 }
 
@@ -69,8 +70,7 @@ const (
 	NamedRunPrefix = "plan_id-"
 )
 
-// IsNamedRun reports whether a run ID identifies one plan and its apply, instead of a Terraform process. Agents before
-// 0.5.0 treat it as a process, which also makes them prefer that plan.
+// IsNamedRun reports whether a run ID identifies one plan and its apply, instead of a Terraform process.
 func IsNamedRun(run string) bool { return strings.HasPrefix(run, NamedRunPrefix) }
 
 // Fingerprint describes a planned resource: one hash for each attribute whose value is known, separated by spaces.

@@ -27,8 +27,8 @@
 //
 //   - Kinds and their storage: kinds.go, kind_info.go, storage.go
 //   - The desired state and changes to it: desired.go, change.go, fit.go, rename.go
-//   - Records about objects: creation.go, drain.go, missed_change.go, ownership.go, stage.go, unmanaged.go
-//   - Terraform plans: plan_note*.go, planned_edit.go, transfer.go, vip_move.go
+//   - Records about objects: creation.go, drain.go, missed_change.go, ownership*.go, stage.go, unmanaged.go
+//   - Terraform plans: plan_note*.go, planned_edit.go, vip_move.go
 //
 // What a director reports:
 //

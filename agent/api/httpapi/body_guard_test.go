@@ -41,7 +41,7 @@ func TestOversizedBodyIsRejectedBeforeDecoding(t *testing.T) {
 			groupOfSize(1, `{"health_check":{"http":{"additional_requests":`+listOfSize(100_000, "{}")+`}}}`), 413,
 			"health_check/http/additional_requests: more than 10000 entries"},
 		"a list in an instance": {8 << 30, "PUT", instancePath, `{"virtual_routes":` + listOfSize(20_000, "{}") + `}`, 413, "virtual_routes: more"},
-		"a map in a POST":       {8 << 30, "POST", "/v1/transfers", groupOfSize(20_000, "{}"), 413, "more than 10000 entries"},
+		"a map in a POST":       {8 << 30, "POST", "/v1/plan-notes", groupOfSize(20_000, "{}"), 413, "more than 10000 entries"},
 		"errors under a long key": {128 << 20, "PUT", servicePath,
 			`{"notify":{"` + strings.Repeat("x", 10_000) + `":{"states":` + listOfSize(5000, `"x"`) + `}}}`, 413, "MemoryMax="},
 	} {

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/ownership"
@@ -165,7 +164,7 @@ func hasLocalPeer(d spec.Desired, address string) bool {
 // outcomeOfDelete returns the changes of a delete, and why they keep the object or a part of it.
 func (k objectKind[Spec, State]) outcomeOfDelete(d spec.Desired, key string, r request, exists bool) (o ownership.Outcome, err error) {
 	if exists {
-		o = r.resource.Destroy(d, k.Kind, key, time.Now())
+		o = r.resource.Destroy(d, k.Kind, key)
 		if o.Ambiguous {
 			return o, ambiguousDestroy(k.Kind.Named(key))
 		}

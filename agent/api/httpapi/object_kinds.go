@@ -75,7 +75,7 @@ func realServerKind() objectKind[spec.RealServer, spec.RealServerStatus] {
 // conflicts with the group.
 func ungroup(d spec.Desired, key string, _ spec.RealServer, r request) (spec.Desired, []spec.Change) {
 	parsed, _ := spec.ParseServerKey(key) // ValidateKey has accepted it
-	planned := hasGroup(d, parsed.VirtualServer) && r.resource.MayUngroup(d, parsed.VirtualServer, time.Now())
+	planned := hasGroup(d, parsed.VirtualServer) && r.resource.MayUngroup(d, parsed.VirtualServer)
 	if !r.ungroup && !planned {
 		return d, nil
 	}

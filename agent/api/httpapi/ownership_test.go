@@ -13,7 +13,13 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-const transferOfServer = `{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","owner":"a"}`
+const (
+	// moveIntent starts the note of a move, and plannedCreate is the query of the create that completes it.
+	moveIntent    = `{"plan":"p1","workspace":"A","destroys":true,"keeps":true,"creates":"x",`
+	plannedCreate = "&workspace=A&creates=x"
+
+	transferOfServer = moveIntent + `"kind":"real_server","key":"web/192.0.2.21:80","owner":"a"}`
+)
 
 // wantAsResource is want for a Terraform resource. The query has what is sent in headers.
 func (f *fixture) wantAsResource(t *testing.T, status int, method, target, body string, headers ...string) {
@@ -40,7 +46,7 @@ func (f *fixture) serves(t *testing.T, after string) {
 func TestTransferredObjectStaysInService(t *testing.T) {
 	t.Parallel()
 	create := func(t *testing.T, f *fixture) {
-		f.wantAsResource(t, http.StatusOK, "PUT", serverURL+"?owner=b", server, "If-None-Match", "*")
+		f.wantAsResource(t, http.StatusOK, "PUT", serverURL+"?owner=b"+plannedCreate, server, "If-None-Match", "*")
 		f.serves(t, "create")
 	}
 	destroy := func(t *testing.T, f *fixture) {
@@ -57,7 +63,7 @@ func TestTransferredObjectStaysInService(t *testing.T) {
 			f.busy = true
 			f.wantAsResource(t, http.StatusCreated, "PUT", servicePath, service)
 			f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-			f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
+			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, transferOfServer)
 			for _, half := range halves {
 				half(t, f)
 			}
@@ -90,7 +96,7 @@ func TestOnlyTheOwnerDeletesAnObject(t *testing.T) {
 	if d := f.store.Desired(); d.RealServers.Count() != 0 || len(d.Ownerships["real_server web"]) != 0 {
 		t.Errorf("after its owner deleted it: %+v", d)
 	}
-	// A request without an owner comes from an operator, or from an older provider.
+	// A request without an owner comes from an operator.
 	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
 	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL, "")
 	// An object without an owner belongs to any resource that has it in its state.
@@ -115,7 +121,7 @@ func TestVirtualServerDestroyedFirstGoesWithItsLastServer(t *testing.T) {
 	// A released server without a new owner is deleted.
 	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
 	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
-	f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
+	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, transferOfServer)
 	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
 	f.serves(t, "destroy of a server that passes on")
 	f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v", "")
@@ -134,11 +140,11 @@ func TestVirtualServerDestroyedFirstGoesWithItsLastServer(t *testing.T) {
 func TestInvalidTransferIsRejected(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)
-	f.wantAsResource(t, http.StatusNotFound, "POST", transfersPath, transferOfServer)
+	f.wantAsResource(t, http.StatusNotFound, "POST", planNotesPath, transferOfServer)
 	f.wantAsResource(t, http.StatusCreated, "PUT", servicePath, service)
 	f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=b", server)
-	f.wantAsResource(t, http.StatusConflict, "POST", transfersPath, transferOfServer)
-	f.wantAsResource(t, http.StatusUnprocessableEntity, "POST", transfersPath, `{"kind":"real_server","key":"web/192.0.2.21:80"}`)
+	f.wantAsResource(t, http.StatusConflict, "POST", planNotesPath, transferOfServer)
+	f.wantAsResource(t, http.StatusUnprocessableEntity, "POST", planNotesPath, `{"kind":"real_server","key":"web/192.0.2.21:80"}`)
 	f.wantAsResource(t, http.StatusBadRequest, "PUT", serverURL+"?owner=/", server)
 	f.wantAsResource(t, http.StatusBadRequest, "DELETE", serverURL+"?owner=a&plan=/", "")
 }
@@ -146,7 +152,7 @@ func TestInvalidTransferIsRejected(t *testing.T) {
 // A rename in Terraform does not change the service for the kernel or for clients, so nothing is removed.
 func TestRenamedVirtualServerKeepsItsService(t *testing.T) {
 	t.Parallel()
-	const renamed, transfer = "/v1/virtual-servers/www", `{"plan":"p1","kind":"virtual_server","key":"web","owner":"v"}`
+	const renamed, transfer = "/v1/virtual-servers/www", moveIntent + `"kind":"virtual_server","key":"web","owner":"v"}`
 	for name, destroyed := range map[string]bool{"create first": false, "destroy first": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -155,16 +161,16 @@ func TestRenamedVirtualServerKeepsItsService(t *testing.T) {
 			f.wantAsResource(t, http.StatusCreated, "PUT", servicePath+"?owner=v", service)
 			f.wantAsResource(t, http.StatusCreated, "PUT", serverURL+"?owner=a", server)
 			f.wantAsResource(t, http.StatusCreated, "PUT", strings.Replace(serverURL, "21:", "22:", 1)+"?owner=b", server)
-			f.wantAsResource(t, http.StatusConflict, "PUT", renamed+"?owner=w", service, "If-None-Match", "*")
-			f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transfer)
-			f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transferOfServer)
+			f.wantAsResource(t, http.StatusConflict, "PUT", renamed+"?owner=w"+plannedCreate, service, "If-None-Match", "*")
+			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, transfer)
+			f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, transferOfServer)
 			if destroyed {
 				f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
 				f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v&plan=p1", "")
 			}
-			f.wantAsResource(t, http.StatusOK, "PUT", renamed+"?owner=w", service, "If-None-Match", "*")
+			f.wantAsResource(t, http.StatusOK, "PUT", renamed+"?owner=w"+plannedCreate, service, "If-None-Match", "*")
 			f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=p1", "")
-			f.wantAsResource(t, http.StatusOK, "PUT", strings.Replace(serverURL, "web", "www", 1)+"?owner=c", server,
+			f.wantAsResource(t, http.StatusOK, "PUT", strings.Replace(serverURL, "web", "www", 1)+"?owner=c"+plannedCreate, server,
 				"If-None-Match", "*")
 			f.wantAsResource(t, http.StatusNoContent, "DELETE", servicePath+"?owner=v&plan=p1", "")
 			d := f.store.Desired()
@@ -207,7 +213,7 @@ func orders(calls []call) (all [][]call) {
 func (f *fixture) apply(t *testing.T, plan string, calls []call, check func(spec.Desired) error) {
 	t.Helper()
 	for i, c := range calls {
-		headers := []string{"Terraform-Owner", c.owner, "If-None-Match", "*"}
+		headers := []string{"Terraform-Owner", c.owner, "If-None-Match", "*", "Terraform-Workspace", "A", "Terraform-Creates", "x"}
 		if c.method == "DELETE" {
 			headers = []string{"Terraform-Owner", c.owner, "Terraform-Plan", plan}
 		}
@@ -242,10 +248,10 @@ func TestServersAndGroupReplaceEachOtherInAnyOrder(t *testing.T) {
 		return gone
 	}
 	passes := func(kind, key, more string) string {
-		return fmt.Sprintf(`{"plan":"p1","kind":%q,"key":%q,"owner":%s}`, kind, key, more)
+		return moveIntent + fmt.Sprintf(`"kind":%q,"key":%q,"owner":%s}`, kind, key, more)
 	}
 	imported := func(kind, key string) string { // from a plan that was never applied
-		return fmt.Sprintf(`{"plan":"p","kind":%q,"key":%q,"to":"x"}`, kind, key)
+		return fmt.Sprintf(`{"plan":"p","workspace":"A","kind":%q,"key":%q,"manages":"import"}`, kind, key)
 	}
 	toGroup := []string{imported("real_server", "web/192.0.2.21:80"), passes("real_server", "web/192.0.2.21:80", `"a"`),
 		passes("real_server", "web/192.0.2.22:80", `"b"`)}
@@ -286,7 +292,7 @@ func TestServersAndGroupReplaceEachOtherInAnyOrder(t *testing.T) {
 				f.busy = true
 				f.apply(t, "p0", is, anything)
 				for _, transfer := range test.transfers {
-					f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transfer)
+					f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, transfer)
 				}
 				f.apply(t, "p1", order, served)
 				if d := f.store.Desired(); d.RealServers.Count() != 2 || d.Drains.Count() != 1 ||

@@ -15,11 +15,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The routes that store plan notes. A note changes no object, so the read scope is enough.
-const (
-	planNotesPath = "/v1/plan-notes"
-	transfersPath = "/v1/transfers"
-)
+// planNotesPath is the route that stores plan notes. A note changes no object, so the read scope is enough.
+const planNotesPath = "/v1/plan-notes"
 
 func registerPlanNotes(h huma.API, a *api) {
 	type output struct{ Body spec.PlanNoteResponse }
@@ -33,15 +30,7 @@ func registerPlanNotes(h huma.API, a *api) {
 		}
 
 		heir := ownership.Resource{ID: in.Plan, Workspace: in.Workspace, Creates: in.Creates}
-		return &output{spec.PlanNoteResponse{Transferred: heir.MayTakeOver(d, in.Kind, in.Key, false, time.Now())}}, nil
-	})
-
-	registerJSON(h, huma.Operation{
-		OperationID: "plan-transfer", Method: http.MethodPost, Path: transfersPath, DefaultStatus: http.StatusNoContent,
-		Summary: "The form of " + planNotesPath + " that older providers use",
-	}, func(ctx context.Context, t spec.PlannedTransfer) (*struct{}, error) {
-		_, err := a.addPlanNote(ctx, t.Kind, t.Key, spec.PlanNote{PlanIntent: t.Intent(), Unbound: true})
-		return nil, err
+		return &output{spec.PlanNoteResponse{Transferred: heir.MayTakeOver(d, in.Kind, in.Key)}}, nil
 	})
 
 	registerPlanNoteList(h, a)
@@ -124,7 +113,7 @@ func (a *api) addPlanNote(ctx context.Context, kind spec.Kind, key string, n spe
 		return a.planNoteChanges(d, kind, key, n)
 	})
 
-	appearsInSnapshot := n.Unbound || n.Edit != nil || n.VIP != nil || n.Manages != ""
+	appearsInSnapshot := n.Edit != nil || n.VIP != nil || n.Manages != ""
 	if appearsInSnapshot {
 		a.snapshots.Invalidate()
 	}
@@ -138,17 +127,11 @@ func (a *api) planNoteChanges(d spec.Desired, kind spec.Kind, key string, n spec
 	}
 
 	owner := d.OwnershipOf(kind, key).Owner
-	destroyed := ownership.Resource{ID: n.Owner, Workspace: n.Workspace}
+	destroyed := ownership.Resource{ID: n.Owner}
 	destroysForeignObject := n.Destroys && destroyed.Foreign(d, kind, key)
 	isAlreadyTransferred := n.To != "" && n.To == owner
 	if destroysForeignObject && !isAlreadyTransferred {
 		return nil, newProblem(http.StatusConflict, fmt.Sprintf("%s %q belongs to another resource", kind, key), nil)
-	}
-
-	// An older provider recovers from an interrupted move during the plan, and sends nothing during the apply.
-	mayReclaim := n.Unbound && !n.ReadOnly && n.To != ""
-	if mayReclaim && d.Ownerships.Get(kind, key).Released {
-		return d.SetOwner(kind, key, n.To, false), nil
 	}
 
 	n.Owner = cmp.Or(owner, n.Owner)

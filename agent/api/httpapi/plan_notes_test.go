@@ -57,7 +57,7 @@ func TestOnlyThePlannedCreateTakesAnObjectOver(t *testing.T) {
 		"another attribute":                {"creates=x z&workspace=A&run=p1", http.StatusPreconditionFailed},
 		"another workspace":                {"creates=x y&workspace=B", http.StatusPreconditionFailed},
 		"another run in the same location": {"creates=x y&workspace=A&run=p3", http.StatusPreconditionFailed},
-		"an older provider":                {"", http.StatusPreconditionFailed},
+		"no plan":                          {"", http.StatusPreconditionFailed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -122,31 +122,21 @@ func TestDeleteFailsIfOnlyOneOfItsPossiblePlansKeepsTheObject(t *testing.T) {
 	}
 }
 
-func TestReadOnlyTransfersChangeNoOutcome(t *testing.T) {
-	t.Parallel()
-	f, reader := withOwnedServer(t)
-	before := f.want(t, http.StatusOK, "GET", "/v1/snapshot", "")
-	for _, transfer := range []string{transferOfServer, `{"plan":"p1","kind":"virtual_server","key":"web","owner":"v"}`,
-		`{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","to":"b"}`} {
-		reader.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, transfer)
+// storeClaim gives a resource a claim to the server of "a", as a migrated state has it.
+func (f *fixture) storeClaim(t *testing.T, resource string) {
+	t.Helper()
+	stored := spec.OwnershipReport{Ownership: spec.Ownership{Owner: "a"}, Claims: []spec.Claim{{Owner: resource}}}
+	claim := stored.Notes()[0].Put(spec.OwnershipKey(spec.KindRealServer, "web/192.0.2.21:80"))
+	if _, err := f.store.Update(func(spec.Desired) ([]spec.Change, error) { return []spec.Change{claim}, nil }); err != nil {
+		t.Fatal(err)
 	}
-	if after := f.want(t, http.StatusOK, "GET", "/v1/snapshot", ""); after != before {
-		t.Errorf("the snapshot changed from\n%s\nto\n%s", before, after)
-	}
-	f.wantAsResource(t, http.StatusPreconditionFailed, "PUT", servicePath+"?owner=w", service, "If-None-Match", "*")
-	f.wantAsResource(t, http.StatusPreconditionFailed, "PUT", serverURL+"?owner=c", `{"weight":77}`, "If-None-Match", "*")
-	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=b&workspace=B", "")
-	f.serves(t, "a delete by the resource that a reader named")
-	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=a&plan=*", "")
-	f.wantAsResource(t, http.StatusNotFound, "GET", serverURL, "")
 }
 
-func TestImportOfAnOlderProviderCountsOnlyWhenItWrites(t *testing.T) {
+func TestOwnerAndClaimantMayBothDelete(t *testing.T) {
 	t.Parallel()
 	for _, owner := range []string{"a", "imported"} {
 		f, _ := withOwnedServer(t)
-		f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath,
-			`{"plan":"p1","kind":"real_server","key":"web/192.0.2.21:80","to":"imported"}`)
+		f.storeClaim(t, "imported")
 		f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?plan=p2&owner="+owner, "")
 		f.wantAsResource(t, http.StatusNotFound, "GET", serverURL, "")
 	}
@@ -163,7 +153,7 @@ func TestReadScopeAllowsExactlyTheRealDryRuns(t *testing.T) {
 	for route, operations := range routes {
 		path := strings.NewReplacer("{name}", "web", "{server}", "192.0.2.21:80").Replace(route)
 		for method := range operations {
-			if method = strings.ToUpper(method); method == "GET" || path == planNotesPath || path == transfersPath {
+			if method = strings.ToUpper(method); method == "GET" || path == planNotesPath {
 				continue
 			}
 			acts := regexp.MustCompile(`/(drain|failover|missed-changes|partners|skipped-updates|stage|undo|unfence)$`).MatchString(route)
@@ -181,11 +171,10 @@ func TestReadScopeAllowsExactlyTheRealDryRuns(t *testing.T) {
 	}
 }
 
-func TestSavedPlanMovesWhatAnOlderProviderImported(t *testing.T) {
+func TestSavedPlanMovesAClaimedObject(t *testing.T) {
 	t.Parallel()
 	f, _ := withOwnedServer(t)
-	f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath,
-		`{"plan":"p0","kind":"real_server","key":"web/192.0.2.21:80","to":"imported"}`)
+	f.storeClaim(t, "imported")
 	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath,
 		noteAboutServer(t, spec.PlanIntent{Plan: "p1", Workspace: "A", Destroys: true, Owner: "imported", Keeps: true, Creates: "x y"}))
 	f.wantAsResource(t, http.StatusNoContent, "DELETE", serverURL+"?owner=imported&plan=*&workspace=A&run=later", "")

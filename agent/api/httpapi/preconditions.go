@@ -13,7 +13,7 @@ import (
 // succeeded. So an equal spec matches, and so does an object that was created with the same idempotency key.
 func checkPreconditions(d spec.Desired, of spec.Kind, key string, r request, exists, equal bool, before any) *problem.Error {
 	predatesRequest := exists && !d.CreatedBy(of, key, r.idempotencyKey, time.Now())
-	if predatesRequest && !r.resource.MayTakeOver(d, of, key, equal, time.Now()) {
+	if predatesRequest && !r.resource.MayTakeOver(d, of, key) {
 		if err := checkIfNoneMatch(of, key, r, before); err != nil {
 			return err
 		}

@@ -17,13 +17,11 @@ var dryRunRoutes = regexp.MustCompile(`^(PUT|DELETE) /v1/(ipvs-settings|[a-z-]+/
 
 // isReadOnly reports whether the read scope is enough for a request. It covers everything that a Terraform plan sends.
 func isReadOnly(r *http.Request) bool {
-	storesPlanNote := r.URL.Path == planNotesPath || r.URL.Path == transfersPath
-
 	switch {
 	case isGetOrHead(r):
 		// A backup of the state contains secrets.
 		return r.URL.Path != backupPath
-	case r.Method == http.MethodPost && storesPlanNote:
+	case r.Method == http.MethodPost && r.URL.Path == planNotesPath:
 		return true
 	case r.Header.Get("If-Match") != "" || r.Header.Get("If-None-Match") != "":
 		// Preconditions compare secrets too, so even a dry run would confirm a guessed password.

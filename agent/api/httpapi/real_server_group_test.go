@@ -139,7 +139,7 @@ func TestGroupTakesOverServersOfOtherOwners(t *testing.T) {
 	if d := f.store.Desired(); d.RealServers.Count() != 2 || owners() != 0 {
 		t.Errorf("after the group came: %+v", d)
 	}
-	f.wantAsResource(t, http.StatusNoContent, "POST", transfersPath, strings.Replace(transferOfServer, `"a"`, `"g"`, 1))
+	f.wantAsResource(t, http.StatusOK, "POST", planNotesPath, strings.Replace(transferOfServer, `"a"`, `"g"`, 1))
 	f.wantAsResource(t, http.StatusOK, "PUT", groupURL+"?owner=g", `{"servers":{"192.0.2.22:80":{}}}`)
 	if owners() != 0 {
 		t.Errorf("after a server left it: %v", f.store.Desired().Ownerships)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -96,7 +95,7 @@ func renameService(d spec.Desired, key string, v spec.VirtualServer, r request) 
 	}
 
 	service, found := d.Replaced(key, v)
-	if !found || !r.resource.MayTakeOver(d, spec.KindVirtualServer, service, false, time.Now()) {
+	if !found || !r.resource.MayTakeOver(d, spec.KindVirtualServer, service) {
 		return d, nil
 	}
 

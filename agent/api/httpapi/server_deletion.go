@@ -105,7 +105,7 @@ func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 	// server is decided separately.
 	d, changes := d.DissolveGroup(key, false)
 	for _, server := range slices.Concat(d.ServersOf(key), d.Removing(key)) {
-		serverChanges, err := deleteGroupMember(d, server, r, now)
+		serverChanges, err := deleteGroupMember(d, server, r)
 		if err != nil {
 			return nil, err
 		}
@@ -116,9 +116,9 @@ func deleteGroup(d spec.Desired, key string, r request) ([]spec.Change, error) {
 }
 
 // deleteGroupMember returns the changes that delete one server of a dissolved group, or that leave it to another resource.
-func deleteGroupMember(d spec.Desired, server spec.ServerKey, r request, now time.Time) ([]spec.Change, error) {
+func deleteGroupMember(d spec.Desired, server spec.ServerKey, r request) ([]spec.Change, error) {
 	_, exists := d.RealServers.Get(server)
-	outcome := r.resource.Destroy(d, spec.KindRealServer, server.String(), now)
+	outcome := r.resource.Destroy(d, spec.KindRealServer, server.String())
 	if exists && outcome.Ambiguous {
 		return nil, ambiguousDestroy(spec.KindRealServer.Named(server.String()))
 	}
@@ -157,14 +157,13 @@ func deleteWithLastServer(d spec.Desired, service string) (changes []spec.Change
 
 // remainsOfGroup returns why a server outlasts its group, unless the plan intends that.
 func remainsOfGroup(d spec.Desired, key string, r request) spec.KeptReason {
-	now := time.Now()
-	if r.resource.Undo || r.resource.Transfers(d, spec.KindRealServerGroup, key, now) {
+	if r.resource.Undo || r.resource.Transfers(d, spec.KindRealServerGroup, key) {
 		return ""
 	}
 
 	d, _ = d.DissolveGroup(key, false)
 	for _, server := range d.ServersOf(key) {
-		kept := r.resource.Destroy(d, spec.KindRealServer, server.String(), now).Kept
+		kept := r.resource.Destroy(d, spec.KindRealServer, server.String()).Kept
 		if kept != "" && kept != spec.KeptTransferred {
 			return kept
 		}

@@ -2,7 +2,6 @@ package ownership
 
 import (
 	"slices"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -18,7 +17,7 @@ type Outcome struct {
 }
 
 // Destroy decides about an existing object whose resource is destroyed.
-func (r Resource) Destroy(d spec.Desired, kind spec.Kind, key string, now time.Time) Outcome {
+func (r Resource) Destroy(d spec.Desired, kind spec.Kind, key string) Outcome {
 	if r.ID == "" {
 		return Outcome{}
 	}
@@ -29,13 +28,13 @@ func (r Resource) Destroy(d spec.Desired, kind spec.Kind, key string, now time.T
 	ownedByGroup := kind == spec.KindRealServer && d.InGroup(key)
 	if ownedByGroup || r.Foreign(d, kind, key) {
 		// In a planned move, another owner only means that the create came first.
-		if r.Transfers(d, kind, key, now) {
+		if r.Transfers(d, kind, key) {
 			return Outcome{Kept: spec.KeptTransferred}
 		}
 		return Outcome{Kept: spec.KeptOtherOwner}
 	}
 
-	return r.destroyOwn(d, kind, key, now)
+	return r.destroyOwn(d, kind, key)
 }
 
 // undoCreate decides about the rollback of a failed create, which must not delete an object that existed before it.
@@ -50,8 +49,8 @@ func (r Resource) undoCreate(d spec.Desired, kind spec.Kind, key string) Outcome
 }
 
 // destroyOwn decides about an object that no other resource owns.
-func (r Resource) destroyOwn(d spec.Desired, kind spec.Kind, key string, now time.Time) Outcome {
-	heirs, basis, disputed := r.heirs(d, kind, key, now)
+func (r Resource) destroyOwn(d spec.Desired, kind spec.Kind, key string) Outcome {
+	heirs, basis, disputed := r.heirs(d, kind, key)
 	if len(heirs) == 0 {
 		if r.Releases {
 			return Outcome{Kept: spec.KeptTransferred, Changes: d.Release(kind, key)}
@@ -84,21 +83,21 @@ func (r Resource) destroyOwn(d spec.Desired, kind spec.Kind, key string, now tim
 }
 
 // Transfers reports whether the plan that destroys the resource gives an object to another resource.
-func (r Resource) Transfers(d spec.Desired, kind spec.Kind, key string, now time.Time) bool {
-	heirs, _, _ := r.heirs(d, kind, key, now)
+func (r Resource) Transfers(d spec.Desired, kind spec.Kind, key string) bool {
+	heirs, _, _ := r.heirs(d, kind, key)
 	return slices.ContainsFunc(heirs, func(n spec.PlanNote) bool { return n.Destroys })
 }
 
 // heirs returns the notes by which the plan of a delete keeps an object. They are disputed if the delete may also
 // belong to a plan that does not keep it.
-func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Time) (heirs []spec.PlanNote, _ Basis, disputed bool) {
+func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string) (heirs []spec.PlanNote, _ Basis, disputed bool) {
 	if r.Plan == "" {
 		return nil, Exact, false
 	}
 
 	is := d.OwnershipOf(kind, key)
 	notes, basis := r.selectNotes(d, kind, key, func(n spec.PlanNote) bool {
-		return r.KnowsPlan() || r.mayBeDestroyedBy(n, is, now)
+		return r.KnowsPlan() || r.mayBeDestroyedBy(n, is)
 	})
 
 	planKeeps := map[string]bool{}
@@ -114,8 +113,8 @@ func (r Resource) heirs(d spec.Desired, kind spec.Kind, key string, now time.Tim
 }
 
 // mayBeDestroyedBy reports whether a note is about the destroy of the resource, whose object has the ownership is.
-func (r Resource) mayBeDestroyedBy(n spec.PlanNote, is spec.Ownership, now time.Time) bool {
-	if !n.Destroys || !r.sameFormat(n) || distrustedUnbound(n, now) {
+func (r Resource) mayBeDestroyedBy(n spec.PlanNote, is spec.Ownership) bool {
+	if !n.Destroys || n.Unbound {
 		return false
 	}
 
@@ -135,7 +134,7 @@ func (r Resource) ServersAreManaged(d spec.Desired, service string) bool {
 		}
 
 		// An import leaves no owner, so only a note shows that the object has a resource.
-		return r.planDestroys(d, kind, key) || r.managedByUnbound(d, kind, key)
+		return r.planDestroys(d, kind, key)
 	}
 
 	if _, grouped := d.Groups[service]; grouped {

@@ -21,8 +21,8 @@ func infer[P any](r Resource, notes []spec.PlanNote, read func([]spec.PlanNote) 
 		return plans, Inferred
 	}
 
-	// Otherwise it was moved. A request without a workspace is not from a provider that leaves notes with one.
-	if r.unbound() {
+	// Otherwise it was moved. A request without a workspace is not from Terraform.
+	if r.Workspace == "" {
 		return nil, Presumed
 	}
 

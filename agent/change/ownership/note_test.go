@@ -23,7 +23,6 @@ func dissolves(n *spec.PlanNote) { n.Ungroup = true }
 func otherPlan(n *spec.PlanNote) { n.Plan = "q" }
 func elsewhere(n *spec.PlanNote) { n.Workspace = "elsewhere" }
 func readOnly(n *spec.PlanNote)  { n.ReadOnly = true }
-func expired(n *spec.PlanNote)   { n.At = now.AddDate(0, -1, -1) }
 
 // collides plans another resource for the object, while its owner stays.
 func collides(n *spec.PlanNote) {

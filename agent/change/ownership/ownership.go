@@ -12,7 +12,6 @@ package ownership
 
 import (
 	"slices"
-	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -22,8 +21,7 @@ type Resource struct {
 	ID string
 	// Plan is the ID of the plan that a delete belongs to, or spec.AnyPlan.
 	Plan string
-	// Run and Workspace identify where the apply runs, and Run may identify its plan instead: see spec.IsNamedRun. Older
-	// providers send neither.
+	// Run and Workspace identify where the apply runs, and Run may identify its plan instead: see spec.IsNamedRun.
 	Run, Workspace string
 	// Replan is the plan ID of the applying provider. Terraform plans each change again during the apply, and the
 	// notes of that partial plan do not count.
@@ -40,13 +38,16 @@ type Resource struct {
 	Releases bool
 }
 
-// Owns reports whether the resource owns an object, or an older provider imported the object for it.
+// Owns reports whether the resource owns an object, or has a claim to it.
 func (r Resource) Owns(d spec.Desired, kind spec.Kind, key string) bool {
 	if r.ID == "" {
 		return false
 	}
 
-	return d.OwnershipOf(kind, key).Owner == r.ID || r.importedByUnbound(d, kind, key)
+	is := d.OwnershipOf(kind, key)
+	isOwnClaim := func(n spec.PlanNote) bool { return n.IsClaim(is) && n.To == r.ID }
+
+	return is.Owner == r.ID || d.PlanNotes.Of(kind, key, isOwnClaim) != nil
 }
 
 // Foreign reports whether another resource owns an object.
@@ -65,12 +66,12 @@ func (r Resource) Put(d spec.Desired, kind spec.Kind, key string, exists, create
 	return d.SetOwnerOn(kind, key, r.ID, r.Directors, exists)
 }
 
-// MayTakeOver reports whether the resource may create an object that exists. unchanged means that its spec stays the same.
+// MayTakeOver reports whether the resource may create an object that exists.
 // Single servers become a group if each of them may be taken over.
-func (r Resource) MayTakeOver(d spec.Desired, kind spec.Kind, key string, unchanged bool, now time.Time) bool {
+func (r Resource) MayTakeOver(d spec.Desired, kind spec.Kind, key string) bool {
 	if _, grouped := d.Groups[key]; kind == spec.KindRealServerGroup && !grouped {
 		return !slices.ContainsFunc(d.ServersOf(key), func(server spec.ServerKey) bool {
-			return !r.MayTakeOver(d, spec.KindRealServer, server.String(), unchanged, now)
+			return !r.MayTakeOver(d, spec.KindRealServer, server.String())
 		})
 	}
 
@@ -82,11 +83,11 @@ func (r Resource) MayTakeOver(d spec.Desired, kind spec.Kind, key string, unchan
 	}
 
 	// Terraform may create the new resource of a move before it destroys the old one.
-	return len(r.transfers(d, kind, key, unchanged, now)) > 0
+	return len(r.transfers(d, kind, key)) > 0
 }
 
 // MayUngroup reports whether the resource, a single real server, may dissolve the group of its virtual server.
-func (r Resource) MayUngroup(d spec.Desired, service string, now time.Time) bool {
+func (r Resource) MayUngroup(d spec.Desired, service string) bool {
 	if r.ID == "" {
 		return false
 	}
@@ -94,22 +95,20 @@ func (r Resource) MayUngroup(d spec.Desired, service string, now time.Time) bool
 		return true
 	}
 
-	return slices.ContainsFunc(r.transfers(d, spec.KindRealServerGroup, service, false, now), ungroups)
+	return slices.ContainsFunc(r.transfers(d, spec.KindRealServerGroup, service), ungroups)
 }
 
 func ungroups(n spec.PlanNote) bool { return n.Ungroup }
 
 // transfers returns the notes that give an object to the resource while its owner still exists.
-func (r Resource) transfers(d spec.Desired, kind spec.Kind, key string, unchanged bool, now time.Time) []spec.PlanNote {
+func (r Resource) transfers(d spec.Desired, kind spec.Kind, key string) []spec.PlanNote {
 	is := d.OwnershipOf(kind, key)
 	notes, _ := r.selectNotes(d, kind, key, func(n spec.PlanNote) bool {
 		switch {
-		case !n.Keeps || !n.Current(is) || !r.sameFormat(n):
+		case !n.Keeps || !n.Current(is) || n.Unbound:
 			return false
 		case n.To != "":
 			return n.To == r.ID
-		case r.unbound():
-			return unboundPermitsCreate(n, kind, unchanged, now)
 		}
 		return n.Creates.Matches(r.Creates)
 	})

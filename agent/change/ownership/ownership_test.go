@@ -36,43 +36,36 @@ func resource(id, plan string) Resource {
 }
 
 func TestCreateTakesOverOnlyWhatItsPlanMoves(t *testing.T) {
-	heir, older := resource("new", ""), Resource{ID: "new"}
+	heir := resource("new", "")
 	for name, c := range map[string]struct {
 		by    Resource
 		given given
-		want  string
+		want  bool
 	}{
-		"no note":                     {heir, nil, ""},
-		"no owner":                    {heir, given{owner(server, "")}, ""},
-		"own object":                  {heir, given{owner(server, "new")}, "changed unchanged"},
-		"released":                    {heir, given{released(server)}, "changed unchanged"},
-		"API client":                  {Resource{}, given{released(server)}, ""},
-		"move":                        {heir, given{note(server, moves)}, "changed unchanged"},
-		"moved saved plan":            {heir, given{note(server, moves, elsewhere)}, "changed unchanged"},
-		"other attributes":            {heir, given{note(server, moves, creating("a x"))}, ""},
-		"owner has changed since":     {heir, given{note(server, moves), owner(server, "third")}, ""},
-		"plain destroy":               {heir, given{note(server, destroys)}, ""},
-		"move to this resource":       {heir, given{note(server, moves, toResource("new"))}, "changed unchanged"},
-		"move to another resource":    {heir, given{note(server, moves, toResource("third"))}, ""},
-		"own workspace moves nothing": {heir, given{note(server, collides), note(server, moves, otherPlan, elsewhere)}, ""},
-		"own process moves nothing":   {heir, given{note(server, collides, inRun("this")), note(server, moves, otherPlan)}, ""},
-		"plan during the apply":       {heir, given{note(server, collides, inRun("this"), inPlan("replan")), note(server, moves)}, "changed unchanged"},
-		"older provider's note":       {heir, given{note(server, moves, unbound)}, ""},
-		"older provider":              {older, given{note(server, moves, unbound)}, "changed unchanged"},
-		"older provider, expired":     {older, given{note(server, moves, unbound, expired)}, ""},
-		"older provider, read scope":  {older, given{note(server, moves, unbound, readOnly)}, "unchanged"},
-		"older import":                {heir, given{note(server, unbound, toResource("new"))}, "changed unchanged"},
-		"older import, read scope":    {heir, given{note(server, unbound, readOnly, toResource("new"))}, ""},
+		"no note":                     {heir, nil, false},
+		"no owner":                    {heir, given{owner(server, "")}, false},
+		"own object":                  {heir, given{owner(server, "new")}, true},
+		"released":                    {heir, given{released(server)}, true},
+		"API client":                  {Resource{}, given{released(server)}, false},
+		"move":                        {heir, given{note(server, moves)}, true},
+		"moved saved plan":            {heir, given{note(server, moves, elsewhere)}, true},
+		"other attributes":            {heir, given{note(server, moves, creating("a x"))}, false},
+		"owner has changed since":     {heir, given{note(server, moves), owner(server, "third")}, false},
+		"plain destroy":               {heir, given{note(server, destroys)}, false},
+		"move to this resource":       {heir, given{note(server, moves, toResource("new"))}, true},
+		"move to another resource":    {heir, given{note(server, moves, toResource("third"))}, false},
+		"own workspace moves nothing": {heir, given{note(server, collides), note(server, moves, otherPlan, elsewhere)}, false},
+		"own process moves nothing":   {heir, given{note(server, collides, inRun("this")), note(server, moves, otherPlan)}, false},
+		"plan during the apply":       {heir, given{note(server, collides, inRun("this"), inPlan("replan")), note(server, moves)}, true},
+		"unbound note":                {heir, given{note(server, moves, unbound)}, false},
+		"claim":                       {heir, given{note(server, unbound, toResource("new"))}, true},
+		"claim, read scope":           {heir, given{note(server, unbound, readOnly, toResource("new"))}, false},
 	} {
 		for _, kind := range []spec.Kind{server, group} { // a group takes over single servers on the same terms
-			may := func(unchanged bool) bool { return c.by.MayTakeOver(state(c.given), kind, keyOf(kind), unchanged, now) }
-			if got := st.Flags(map[string]bool{"changed": may(false), "unchanged": may(true)}); got != c.want {
-				t.Errorf("%s: %s may take it %q, want %q", name, kind, got, c.want)
+			if got := c.by.MayTakeOver(state(c.given), kind, keyOf(kind)); got != c.want {
+				t.Errorf("%s: %s may take it: %t", name, kind, got)
 			}
 		}
-	}
-	if older.MayTakeOver(state(given{note(spec.KindVRRPInstance, moves, unbound, readOnly)}), spec.KindVRRPInstance, "vi", true, now) {
-		t.Error("a note with the read scope gives away a VRRP instance")
 	}
 }
 
@@ -86,7 +79,7 @@ func TestServerDissolvesAGroupOnlyAsPlanned(t *testing.T) {
 		"moves to another group": {note(group, moves), false},
 		"group stays":            {note(group, collides, dissolves), false},
 	} {
-		if got := resource("new", "").MayUngroup(state(given{st.Grouped(), owner(group, "old"), c.given}), "web", now); got != c.want {
+		if got := resource("new", "").MayUngroup(state(given{st.Grouped(), owner(group, "old"), c.given}), "web"); got != c.want {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
@@ -114,7 +107,7 @@ func TestUpdateTakesNoObjectFromAnotherOwner(t *testing.T) {
 func TestDestroyKeepsOnlyWhatAnotherResourceNeeds(t *testing.T) {
 	const deleted, passedOn = "deleted", "transferred, released"
 	planned, replaced := resource("old", "p"), resource("old", spec.AnyPlan)
-	older, undo := Resource{ID: "old", Plan: spec.AnyPlan}, Resource{ID: "old", Undo: true}
+	undo := Resource{ID: "old", Undo: true}
 	for name, c := range map[string]struct {
 		by    Resource
 		kind  spec.Kind
@@ -141,14 +134,12 @@ func TestDestroyKeepsOnlyWhatAnotherResourceNeeds(t *testing.T) {
 		"no plan ID, collision":         {replaced, server, given{note(server, collides)}, deleted},
 		"no plan ID, former owner":      {replaced, server, given{owner(server, ""), note(server, moves, aboutOwner("third"))}, deleted},
 		"no plan ID, no owner":          {replaced, server, given{owner(server, ""), note(server, moves, aboutOwner(""), inRun("this"))}, passedOn},
-		"older provider":                {older, server, given{note(server, moves, unbound)}, passedOn},
-		"older provider, read scope":    {older, server, given{note(server, moves, unbound, readOnly)}, deleted},
-		"older provider, expired":       {older, server, given{note(server, moves, unbound, expired)}, deleted},
+		"no plan ID, unbound note":      {replaced, server, given{note(server, moves, unbound)}, deleted},
 		"group moves":                   {planned, group, given{st.Grouped(), note(group, moves)}, passedOn},
 		"group dissolves":               {planned, group, given{st.Grouped(), note(group, moves, dissolves)}, deleted},
 	} {
 		d, got := state(c.given), deleted
-		if outcome := c.by.Destroy(d, c.kind, keyOf(c.kind), now); outcome.Ambiguous {
+		if outcome := c.by.Destroy(d, c.kind, keyOf(c.kind)); outcome.Ambiguous {
 			got = "ambiguous"
 		} else if outcome.Kept != "" {
 			is := st.With(d, outcome.Changes...).OwnershipOf(c.kind, keyOf(c.kind))
@@ -161,25 +152,22 @@ func TestDestroyKeepsOnlyWhatAnotherResourceNeeds(t *testing.T) {
 }
 
 func TestServersAreManaged(t *testing.T) {
-	planned, replaced, older := resource("web", "p"), resource("web", spec.AnyPlan), Resource{ID: "web", Plan: "p"}
+	planned, replaced := resource("web", "p"), resource("web", spec.AnyPlan)
 	for name, c := range map[string]struct {
 		by    Resource
 		given given
 		want  bool
 	}{
-		"owned":                           {planned, given{owner(server, "old")}, true},
-		"one of two":                      {planned, given{owner(server, "old"), st.Server(2)}, false},
-		"released":                        {planned, given{released(server)}, true},
-		"group":                           {planned, given{st.Grouped(), owner(group, "old")}, true},
-		"same plan":                       {planned, given{note(server, destroys)}, true},
-		"same plan, no destroy":           {planned, given{note(server, collides)}, false},
-		"older note without an import":    {older, given{note(server, unbound)}, false},
-		"another plan":                    {planned, given{note(server, destroys, otherPlan)}, false},
-		"same workspace":                  {replaced, given{note(server, destroys)}, true},
-		"another workspace":               {replaced, given{note(server, destroys, elsewhere)}, false},
-		"older import":                    {older, given{note(server, unbound, readOnly, toResource("x"))}, true},
-		"older import in a reader's plan": {older, given{note(server, unbound, readOnly, otherPlan, toResource("x"))}, false},
-		"older import, current provider":  {planned, given{note(server, unbound, toResource("x"))}, false},
+		"owned":                 {planned, given{owner(server, "old")}, true},
+		"one of two":            {planned, given{owner(server, "old"), st.Server(2)}, false},
+		"released":              {planned, given{released(server)}, true},
+		"group":                 {planned, given{st.Grouped(), owner(group, "old")}, true},
+		"same plan":             {planned, given{note(server, destroys)}, true},
+		"same plan, no destroy": {planned, given{note(server, collides)}, false},
+		"another plan":          {planned, given{note(server, destroys, otherPlan)}, false},
+		"same workspace":        {replaced, given{note(server, destroys)}, true},
+		"another workspace":     {replaced, given{note(server, destroys, elsewhere)}, false},
+		"claim":                 {planned, given{note(server, unbound, toResource("x"))}, false},
 	} {
 		if got := c.by.ServersAreManaged(st.With(st.State(st.Delete(2)), c.given...), "web"); got != c.want {
 			t.Errorf("%s: %t", name, got)

@@ -65,7 +65,7 @@ func (r Resource) sharesRun(n spec.PlanNote) bool {
 func (r Resource) replanned(n spec.PlanNote) bool { return n.Plan == r.Replan }
 
 // ForgetReplan returns the changes that delete the notes which the apply itself has left as caller. No apply needs them.
-// If run IDs repeat, as those of older providers do in containers, the next apply would prefer them to its own plan.
+// If run IDs repeat, as they can in containers, the next apply would prefer them to its own plan.
 func (r Resource) ForgetReplan(d spec.Desired, caller string) []spec.Change {
 	if r.Replan == "" {
 		return nil

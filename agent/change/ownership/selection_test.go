@@ -62,7 +62,7 @@ func TestPlanIDSettlesAnAmbiguousDestroy(t *testing.T) {
 		spec.KeptTransferred: {note(server, moves, withID, elsewhere), note(server, destroys, otherPlan)},
 		"":                   {note(server, destroys, withID), note(server, moves, otherPlan)},
 	} {
-		if got := by.Destroy(state(notes), server, keyOf(server), now).Kept; got != want {
+		if got := by.Destroy(state(notes), server, keyOf(server)).Kept; got != want {
 			t.Errorf("kept because of %q, want %q", got, want)
 		}
 	}

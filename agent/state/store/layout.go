@@ -59,7 +59,7 @@ func addChecksum(w *writer) (err error) {
 	return err
 }
 
-// extractPlanNotes turns transfers and claims into notes, so that saved plans and imports keep working.
+// extractPlanNotes turns transfers and claims into notes, so that imports keep working.
 func extractPlanNotes(w *writer) error {
 	if err := makeBuckets(w.tx); err != nil {
 		return err

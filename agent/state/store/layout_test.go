@@ -104,8 +104,8 @@ func TestOpen_TurnsTransfersAndClaimsIntoPlanNotes(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "state.db")
 	s := open(t, path)
-	const layout3 = `{"owner":"a","taken_over":true,"formerly":"www",` +
-		`"transfers":[{"plan":"p1","at":"2026-01-01T00:00:00Z","ungroup":true}],"claims":[{"owner":"b","at":"2026-01-02T00:00:00Z"}]}`
+	const transfers = `"transfers":[{"plan":"p1","at":"2026-01-01T00:00:00Z","ungroup":true}],`
+	const layout3 = `{"owner":"a","taken_over":true,"formerly":"www",` + transfers + `"claims":[{"owner":"b","at":"2026-01-02T00:00:00Z"}]}`
 	if err := errors.Join(s.change(func(w *writer) error {
 		return errors.Join(w.putNumber(keySchema, 3), w.tx.DeleteBucket([]byte(spec.KindPlanNote)),
 			w.put([]byte(spec.KindOwnership), []byte("virtual_server web"), []byte(layout3)))
@@ -115,10 +115,10 @@ func TestOpen_TurnsTransfersAndClaimsIntoPlanNotes(t *testing.T) {
 	for range 2 { // the second time verifies the checksum of the migrated file
 		s := open(t, path)
 		report, err := spec.Encode(s.Desired().OwnershipReports().Get(spec.KindVirtualServer, "web"))
-		if want := strings.Replace(layout3, "p1", spec.AnyPlan, 1); err != nil || string(report) != want {
+		if want := strings.Replace(layout3, transfers, "", 1); err != nil || string(report) != want {
 			t.Errorf("got %s, %v\nwant %s", report, err, want)
 		}
-		if s.Desired().PlanNotes.Of(spec.KindVirtualServer, "web", func(n spec.PlanNote) bool { return n.Plan == "p1" && n.Keeps }) == nil {
+		if s.Desired().PlanNotes.Of(spec.KindVirtualServer, "web", func(n spec.PlanNote) bool { return n.Plan == "p1" && n.Keeps && n.Ungroup }) == nil {
 			t.Error("the saved plan lost its transfer")
 		}
 		if err := s.Close(); err != nil {

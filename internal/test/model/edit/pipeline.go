@@ -12,7 +12,7 @@ type Pipeline string
 // The pipelines.
 const (
 	PlanID    Pipeline = "plan-id"   // each plan has its own plan_id
-	Container Pipeline = "container" // all applies have the same run ID, as those of older providers do in containers
+	Container Pipeline = "container" // all applies have the same run ID, as they can in containers
 )
 
 var pipelines = []Pipeline{"", PlanID, Container}
