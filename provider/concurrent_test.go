@@ -12,7 +12,7 @@ import (
 // twoOfEach has two independent resources of each kind, so that every step of their lifecycle overlaps.
 const twoOfEach = `
 resource "lvs_ipvs_settings" "all" {
-  timeouts = { tcp = "${local.version}m" }
+  connection_timeouts = { tcp = "${local.version}m" }
 }
 resource "lvs_check_script" "all" {
   count   = 2

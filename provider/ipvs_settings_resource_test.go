@@ -214,45 +214,30 @@ resource "lvs_virtual_server" "test" {
 	})
 }
 
-// The kernel's timeouts were called timeouts before, and the usual ones operation_timeouts.
-func TestFormerNamesOfTimeouts(t *testing.T) {
+func TestConnectionTimeoutsAreSeparateFromThoseOfOperations(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
 	with := func(timeouts string) string {
 		return providerBlock(directors) + "resource \"lvs_ipvs_settings\" \"test\" {\n  " + timeouts + "\n}\n"
 	}
-	const former = `timeouts = { tcp = "1h", udp = "60s" }
-  operation_timeouts = { create = "5m" }`
-	const today = `connection_timeouts = { tcp = "1h", udp = "60s" }
+	const both = `connection_timeouts = { tcp = "1h", udp = "60s" }
   timeouts = { create = "5m" }`
 	has := func(document string) resource.TestCheckFunc {
 		return resource.ComposeTestCheckFunc(hasStored(directors["d1"], document), hasStored(directors["d2"], document))
 	}
 	const hour = `{"timeouts":{"tcp":"1h","udp":"1m"}}`
 	runSteps(t,
-		resource.TestStep{Config: with(former), Check: has(hour)},
-		resource.TestStep{Config: with(former), ConfigPlanChecks: noChanges()},
-		resource.TestStep{Config: with(today), Check: has(hour)},
-		resource.TestStep{Config: with(today), ConfigPlanChecks: noChanges()},
+		resource.TestStep{Config: with(both), Check: has(hour)},
+		resource.TestStep{Config: with(both), ConfigPlanChecks: noChanges()},
 		resource.TestStep{
 			PreConfig: func() {
 				directors["d2"].change(spec.KindIPVSSettings, spec.IPVSSettingsKey, spec.IPVSSettings{})
 			},
-			Config: with(former), Check: has(hour),
+			Config: with(both), Check: has(hour),
 		},
-		resource.TestStep{Config: with("timeouts = {}"), Check: has(`{"timeouts":{}}`)},
+		resource.TestStep{Config: with("connection_timeouts = {}"), Check: has(`{"timeouts":{}}`)},
 		resource.TestStep{Config: with(`timeouts = { delete = "5m" }`), Check: has(`{}`)},
-		resource.TestStep{Config: with(`timeouts = { tcp = "1h", delete = "5m" }`), Check: has(`{"timeouts":{"tcp":"1h"}}`)},
 	)
-	for wrong, want := range map[string]string{
-		`connection_timeouts = { tcp = "1ms" }`: "connection_timeouts.tcp: 1ms is out of range",
-		`timeouts = { tcp = "1ms" }`:            "timeouts.tcp: 1ms is out of range",
-		"timeouts = { tcp = \"1h\" }\n  connection_timeouts = {}": `"connection_timeouts" cannot be specified when ` +
-			`"timeouts.tcp" is specified`,
-		"timeouts = { create = \"1h\" }\n  operation_timeouts = { update = \"1h\" }": `"timeouts.create" cannot be ` +
-			`specified when "operation_timeouts" is specified`,
-	} {
-		wantRejection(t, with(wrong), want)
-	}
+	wantRejection(t, with(`connection_timeouts = { tcp = "1ms" }`), "connection_timeouts.tcp: 1ms is out of range")
 }

@@ -57,7 +57,6 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 	checks["postgresql.patroni.tls."+clientKey] = `postgresql = { user = "lvs", role = "primary", patroni = { tls = ` + tls + " } }"
 	// The resources, keyed by their secret. NUMBER is replaced with a different value in each.
 	given := map[string]string{
-		"lvs_vrrp_instance.auth_pass":    instanceN + "version = 2\n auth_pass = SECRET\n}",
 		"lvs_bgp_peer.password_wo":       peerN + "password_wo = SECRET\n}",
 		"lvs_vrrp_instance.auth_pass_wo": instanceN + "version = 2\n auth_pass_wo = SECRET\n}",
 		"lvs_vrrp_instance.auth_hmac.keys.secret_wo": instanceN +
@@ -65,10 +64,8 @@ func TestLogHasRequestsAndNoSecret(t *testing.T) {
 	}
 	for of, begin := range map[string]string{"lvs_vrrp_instance": instanceN, "lvs_virtual_server": serviceN,
 		"lvs_anycast_address": anycastN} {
-		for _, name := range []string{"secret", "secret_wo"} {
-			given[of+".notify.webhook."+name] = begin + `notify = { a = { webhook = { url = "https://hooks.example.com", ` +
-				name + " = SECRET } } }\n}"
-		}
+		given[of+".notify.webhook.secret_wo"] = begin +
+			`notify = { a = { webhook = { url = "https://hooks.example.com", secret_wo = SECRET } } }` + "\n}"
 		given[of+".notify.webhook.url_wo"] = begin +
 			`notify = { a = { webhook = { url_wo = format("https://hooks.example.com/%s", SECRET), url_wo_version = 1 } } }` + "\n}"
 		given[of+".notify.secret.value_wo"] = begin + `notify = { a = { command = ["/scripts/move"], secret = { value_wo = SECRET } } }` + "\n}"

@@ -176,3 +176,21 @@ func shippedConfigurations(t *testing.T, all workspace) []string {
 	}
 	return slices.Sorted(maps.Keys(dirs))
 }
+
+func TestRemovedNameIsRejectedWithItsReplacement(t *testing.T) {
+	withEachTool(t, func(t *testing.T, w workspace, tool string) {
+		w.write(t, "web.tf", `resource "lvs_ipvs_settings" "all" {
+  timeouts = { tcp = "1h", tcp_fin = "1m", udp = "2m" }
+}
+resource "lvs_virtual_server" "web" {
+  name              = "web"
+  address           = "192.0.2.100"
+  port              = 80
+  forwarding_method = "dr"
+  notify            = { a = { webhook = { url = "https://hooks.example.com", secret = "0123456789abcdef01234567", secret_version = 2 } } }
+}`)
+		wantPhrases(t, w.wantExit(t, 1, tool, "validate"),
+			`"tcp" anymore: use connection_timeouts.tcp of`, `"tcp_fin" anymore: use connection_timeouts.tcp_fin of`,
+			`"udp" anymore: use connection_timeouts.udp of`, `"secret" anymore: use secret_wo`, `"secret_version" anymore: use secret_wo_version`)
+	})
+}

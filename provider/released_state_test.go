@@ -15,7 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/released"
 )
 
-// deprecatedAttribute matches the attributes that 0.9.0 calls deprecated, which a later release may remove.
+// deprecatedAttribute matches the attributes that 0.9.0 calls deprecated, which are removed.
 var deprecatedAttribute = regexp.MustCompile(
 	`^/(auth_pass(_version)?|notify/[^/]+/webhook/secret(_version)?|operation_timeouts|timeouts/(tcp|tcp_fin|udp))$`)
 

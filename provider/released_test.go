@@ -3,9 +3,11 @@ package provider
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -95,6 +97,10 @@ func (d *testDirector) restore(o directorObjects) {
 	}
 }
 
+// withFormerTimeouts lists the states whose lvs_ipvs_settings has deprecated timeouts. Terraform drops those before the provider
+// sees them, and no director knows the timeouts of operations, so one update has to store them again.
+var withFormerTimeouts = []string{"testdata/released/0.9.0/deprecated", "testdata/released/6bde822/lvs_ipvs_settings"}
+
 // Configurations and states of released versions need no change.
 func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	forksTerraform(t)
@@ -121,10 +127,34 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 			}
 			w := terraformWorkspace(t, directory, block)
 			w.write(t, "terraform.tfstate", string(state))
+			if slices.Contains(withFormerTimeouts, directory) {
+				wantUpdateOfOnlyTheState(t, w, directors)
+			}
 			if output := w.must(t, "plan"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the plan says:\n%s", output)
 			}
 		})
+	}
+}
+
+// wantUpdateOfOnlyTheState applies an update of lvs_ipvs_settings, after which the directors have the same specs and secrets.
+func wantUpdateOfOnlyTheState(t *testing.T, w workspace, directors map[string]*testDirector) {
+	t.Helper()
+	specs := func() releasedObjects {
+		all := releasedObjects{}
+		for name, d := range directors {
+			objects := d.objects()
+			objects.Ownerships = nil // the first release had none
+			all[name] = objects
+		}
+		return all
+	}
+
+	before, err := spec.EncodeWithSecrets(specs())
+	wantPhrases(t, w.must(t, "apply", "-auto-approve"), "lvs_ipvs_settings.all will be updated", "0 added, 1 changed, 0 destroyed")
+	after, errAfter := spec.EncodeWithSecrets(specs())
+	if err := errors.Join(err, errAfter); err != nil || !bytes.Equal(before, after) {
+		t.Errorf("the directors had\n%s\nand now have\n%s\n%v", before, after, err)
 	}
 }
 

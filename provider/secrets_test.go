@@ -155,50 +155,11 @@ resource "lvs_vrrp_instance" "test" {
 	}
 }
 
-// The former secret attributes without _wo keep working. Switching to the new names changes nothing on a director.
-func TestFormerNamesOfSecrets(t *testing.T) {
-	t.Parallel()
-	directors := newDirectors(t, "d1", "d2")
-	config := twoMemberInstance(directors, virtualAddressLine+`
-  version           = 2
-  auth_pass         = "s3cret"
-  auth_pass_version = 1
-  notify            = { a = { webhook = {
-    url = "https://hooks.example.com", secret = "a s3cret of twenty-four bytes", secret_version = 1
-  } } }`, "", "")
-	renamed := strings.NewReplacer("auth_pass ", "auth_pass_wo ", "auth_pass_version", "auth_pass_wo_version", " secret ",
-		" secret_wo ", "secret_version", "secret_wo_version").Replace(config)
-	const secret = `"s3cret"`
-	runSteps(t,
-		resource.TestStep{Config: config},
-		resource.TestStep{Config: config, ConfigPlanChecks: noChanges()},
-		resource.TestStep{Config: strings.Replace(config, secret, "null", 1), ConfigPlanChecks: noChanges()},
-		resource.TestStep{Config: strings.Replace(config, secret, `"123456789"`, 1), PlanOnly: true,
-			ExpectError: errorWith("the password has 9 bytes")},
-		resource.TestStep{Config: strings.Replace(config, "auth_pass ", "auth_pass_wo ", 1), PlanOnly: true,
-			ExpectError: errorWith(`"auth_pass_wo" cannot be specified when "auth_pass_version" is specified`)},
-		resource.TestStep{
-			PreConfig: func() { directors["d1"].takeRequests("") }, Config: renamed,
-			PostApplyFunc: func() {
-				for name, d := range directors {
-					v := d.store.Desired().VRRPInstances["web"]
-					if string(v.AuthPass) != "s3cret" || v.AuthPassVersion != 1 || v.Notify["a"].Webhook.SecretVersion != 1 ||
-						v.Notify["a"].Webhook.Secret == "" {
-						t.Errorf("%s has %+v", name, v)
-					}
-				}
-			},
-		},
-		resource.TestStep{Config: renamed, ConfigPlanChecks: noChanges()},
-		importStep(),
-	)
-}
-
 func TestPlanWarnsOfASecretThatChangesWithoutItsVersion(t *testing.T) {
 	t.Parallel()
 	for want, attributes := range map[string]string{
 		"set auth_pass_wo_version = 2": "version = 2\nauth_pass_wo = \"SECRET\"\nauth_pass_wo_version = 1",
-		"set auth_pass_version = 1":    "version = 2\nauth_pass = \"SECRET\"",
+		"set auth_pass_wo_version = 1": "version = 2\nauth_pass_wo = \"SECRET\"",
 		"set secret_wo_version = 4": `notify = { a = { webhook = {
   url = "http://127.0.0.1:1", secret_wo = "SECRET of twenty-four bytes", secret_wo_version = 3 } } }`,
 		"give the new secret a new ID": `auth_hmac = { active_key = 1, keys = { 1 = { secret_wo = "SECRET of more than thirty-two bytes" } } }`,

@@ -292,7 +292,7 @@ resource "lvs_real_server_group" "test" {
 }
 resource "lvs_ipvs_settings" "test" {
   connection_sync = { interface = local.late.text, sync_id = local.late.number }
-  timeouts        = { tcp = local.late.interval }
+  connection_timeouts = { tcp = local.late.interval }
   sysctls         = { conn_reuse_mode = local.late.number - 50 }
 }`})
 }

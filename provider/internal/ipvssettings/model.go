@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/terraform-plugin-framework-timeouts/resource/timeouts"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
@@ -20,11 +19,10 @@ type settingsModel struct {
 	lifecycle.Defaults[spec.IPVSSettings]
 	placement.Model
 	lifecycle.MeantModel
-	ConnectionSync          types.Object   `tfsdk:"connection_sync"`
-	ConnectionTimeouts      types.Object   `tfsdk:"connection_timeouts"`
-	Sysctls                 types.Object   `tfsdk:"sysctls"`
-	Timeouts                types.Object   `tfsdk:"timeouts"`
-	FormerOperationTimeouts timeouts.Value `tfsdk:"operation_timeouts"`
+	lifecycle.TimeoutsModel
+	ConnectionSync     types.Object `tfsdk:"connection_sync"`
+	ConnectionTimeouts types.Object `tfsdk:"connection_timeouts"`
+	Sysctls            types.Object `tfsdk:"sysctls"`
 }
 
 // Key is a constant, because each director has one such object.
@@ -33,9 +31,6 @@ func (m *settingsModel) Key() string { return spec.IPVSSettingsKey }
 // ToSpec returns the settings for a director, with the interface that it may have of its own.
 func (m *settingsModel) ToSpec(director string) spec.IPVSSettings {
 	v := spec.IPVSSettings{Timeouts: timeoutsObject.ReadKnown(m.ConnectionTimeouts), Sysctls: sysctlsObject.ReadKnown(m.Sysctls)}
-	if m.hasFormerTimeouts() {
-		v.Timeouts = timeoutsObject.ReadKnown(m.Timeouts)
-	}
 
 	if s := connectionSyncObject.ReadKnown(m.ConnectionSync); s != nil {
 		v.ConnectionSync = &s.ConnectionSync
@@ -68,11 +63,7 @@ func (m *settingsModel) FromSpecs(actual map[string]spec.IPVSSettings) {
 
 	v := drift.MergeAgreed(shared, common)
 	m.ConnectionSync = connectionSyncValue(v.ConnectionSync, own, m.ConnectionSync)
-	if m.hasFormerTimeouts() {
-		m.Timeouts = formerTimeoutsValue(v.Timeouts, m.Timeouts)
-	} else {
-		m.ConnectionTimeouts = timeoutsObject.Value(v.Timeouts, m.ConnectionTimeouts)
-	}
+	m.ConnectionTimeouts = timeoutsObject.Value(v.Timeouts, m.ConnectionTimeouts)
 	m.Sysctls = sysctlsObject.Value(v.Sysctls, m.Sysctls)
 }
 
@@ -91,7 +82,7 @@ func (m *settingsModel) ConfigPointer(director, pointer string) string {
 	if _, own := m.interfaces()[director]; own && pointer == "/connection_sync/interface" {
 		return "/connection_sync/interfaces/" + director
 	}
-	if of, isTimeout := strings.CutPrefix(pointer, "/timeouts/"); isTimeout && !m.hasFormerTimeouts() {
+	if of, isTimeout := strings.CutPrefix(pointer, "/timeouts/"); isTimeout {
 		return "/connection_timeouts/" + of
 	}
 	return pointer
@@ -144,8 +135,7 @@ func ipvsSettingsSchema(ctx context.Context) schema.Schema {
 			"connection_sync":     connectionSyncAttribute(),
 			"connection_timeouts": connectionTimeoutsAttribute(),
 			"sysctls":             ipvsSysctlsAttribute(),
-			"timeouts":            ipvsSettingsTimeoutsAttribute(ctx),
-			"operation_timeouts":  formerOperationTimeoutsAttribute(ctx),
+			"timeouts":            lifecycle.TimeoutsAttribute(ctx, lifecycle.TimeoutNotes{}),
 			"directors":           placement.DirectorsAttribute(),
 			"director_status":     placement.StatusAttribute(),
 			"meant":               suppressible.Attribute(),

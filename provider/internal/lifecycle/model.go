@@ -29,8 +29,8 @@ type Model[Spec any] interface {
 	FromSpecs(actual map[string]Spec)
 	// Placement returns the attributes that select the object's directors.
 	Placement() *placement.Model
-	// OperationTimeouts returns how long a change of the object may take, and the name of that attribute.
-	OperationTimeouts() (of timeouts.Value, attribute string)
+	// OperationTimeouts returns how long a change of the object may take.
+	OperationTimeouts() timeouts.Value
 	// ConfigWarnings reports values that are valid and probably not intended.
 	ConfigWarnings() spec.Warnings
 	// SetName sets the attribute that the naming of the kind refers to.

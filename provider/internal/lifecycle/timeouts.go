@@ -23,11 +23,8 @@ type TimeoutsModel struct {
 	Timeouts timeouts.Value `tfsdk:"timeouts"`
 }
 
-// OperationTimeouts returns the attribute and its name.
-func (p *TimeoutsModel) OperationTimeouts() (timeouts.Value, string) { return p.Timeouts, "timeouts" }
-
-// TimeoutDefaultText completes the first sentence in the description of a timeout.
-const TimeoutDefaultText = ", such as `90s`. Defaults to `20m`."
+// OperationTimeouts returns the attribute.
+func (p *TimeoutsModel) OperationTimeouts() timeouts.Value { return p.Timeouts }
 
 // TimeoutNotes has what only one resource adds to the descriptions of its timeouts. Each is empty or complete sentences.
 type TimeoutNotes struct{ Create, Update, Delete string }
@@ -35,7 +32,7 @@ type TimeoutNotes struct{ Create, Update, Delete string }
 // TimeoutsAttribute returns the schema of timeouts.
 func TimeoutsAttribute(ctx context.Context, notes TimeoutNotes) schema.Attribute {
 	describe := func(verb, onTimeout, note string) string {
-		return strings.TrimSpace("How long to wait for the directors to " + verb + " the object" + TimeoutDefaultText +
+		return strings.TrimSpace("How long to wait for the directors to " + verb + " the object, such as `90s`. Defaults to `20m`." +
 			" On timeout, " + onTimeout + ". " + note)
 	}
 
@@ -52,7 +49,7 @@ func TimeoutsAttribute(ctx context.Context, notes TimeoutNotes) schema.Attribute
 func (r *clusterResource[Spec, State, M]) withTimeout(ctx context.Context, diags *diag.Diagnostics, m M, verb string,
 	timeout func(timeouts.Value, context.Context, time.Duration) (time.Duration, diag.Diagnostics),
 ) (_ context.Context, limit time.Duration, end func()) {
-	of, attribute := m.OperationTimeouts()
+	of := m.OperationTimeouts()
 	limit, problems := timeout(of, ctx, defaultTimeout)
 	diags.Append(problems...)
 
@@ -65,7 +62,7 @@ func (r *clusterResource[Spec, State, M]) withTimeout(ctx context.Context, diags
 	return ctx, limit, func() {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && diags.HasError() {
 			diags.AddError(r.unableTo(verb),
-				fmt.Sprintf("The operation took longer than %s: check the other errors, or raise %s.", limit, attribute))
+				fmt.Sprintf("The operation took longer than %s: check the other errors, or raise timeouts.", limit))
 		}
 		cancel()
 	}

@@ -25,7 +25,7 @@ func hookObject(states []string, style string) *attribute.Object[spec.Hook] {
 			"commands": commandsField(),
 			"style":    attribute.StringField(&v.Style, style),
 			"webhook": attribute.BindWithConfig(&v.Webhook, webhookObject.Single("Webhook endpoint that receives notifications as POST "+
-				"requests. Conflicts with `command` and `commands`."), webhookObject.ReadPresent, webhookValue),
+				"requests. Conflicts with `command` and `commands`."), webhookObject.ReadPresent, webhookObject.Value),
 			"states": attribute.Bind(&v.States, schema.SetAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
@@ -51,33 +51,16 @@ var secretObject = attribute.NewObject(nil, func(v *spec.ProgramSecret) attribut
 })
 
 var webhookObject = attribute.NewObject(nil, func(v *spec.Webhook) attribute.Fields {
-	former := map[string]schema.Attribute{}
-	attribute.AddFormerSecret(former, "secret")
 	return attribute.Fields{
 		"url": attribute.OptionalStringField(&v.URL, "`http` or `https` URL of the endpoint. It appears in the plan and the "+
 			"state, so use `url_wo` if it contains a credential. Exactly one of `url` and `url_wo` is required."),
 		"ca_cert_pem": attribute.OptionalStringField(&v.CACertPEM, "PEM-encoded CA certificates for verifying the server's "+
 			"certificate. Defaults to the director's system trust store."),
-		// The former names conflict with the current ones, so only one of each pair sets its variable.
-		"secret":         attribute.SecretField(&v.Secret, former["secret"]),
-		"secret_version": attribute.Bind(&v.SecretVersion, former["secret_version"], attribute.IntOr, attribute.IntValue),
 	}.WithSecret("secret_wo", &v.Secret, &v.SecretVersion, "Key for signing notifications according to [Standard "+
 		"Webhooks](https://www.standardwebhooks.com): at least 24 bytes of text, or `whsec_` followed by base64.").
 		WithVersionedSecret("url_wo", attribute.SecretField(&v.SecretURL, attribute.Secret("URL of an endpoint that contains "+
 			"a credential, instead of `url`.", "url_wo_version")), &v.SecretURLVersion)
 })
-
-// webhookValue returns the attribute, with the secret's version only under the name that prior uses.
-func webhookValue(v *spec.Webhook, prior types.Object) types.Object {
-	o := webhookObject.Value(v, prior)
-	if v == nil {
-		return o
-	}
-	values := o.Attributes()
-	values["secret_wo_version"], values["secret_version"] = attribute.SecretVersionValues(v.SecretVersion,
-		attribute.Get[types.Int64](prior, "secret_wo_version"), attribute.Get[types.Int64](prior, "secret_version"))
-	return types.ObjectValueMust(webhookObject.Type().AttrTypes, values)
-}
 
 // Attribute returns the schema of the hooks that are invoked when an object changes between these states.
 func Attribute(of string, states []string, style string) schema.Attribute {
@@ -103,21 +86,12 @@ func Value(hooks map[string]spec.Hook, prior types.Map) types.Map { return hook.
 
 // ConfigPointer returns where a field of a director's hook appears in the configuration. Other pointers stay as they are.
 func ConfigPointer(notify types.Map, director, pointer string) string {
-	return Commands(notify).ConfigPointer(director, webhookPointer(notify, pointer))
+	return Commands(notify).ConfigPointer(director, webhookPointer(pointer))
 }
 
 // webhookPointer returns where the secret of a hook appears in the configuration. Other pointers stay as they are.
-func webhookPointer(notify types.Map, pointer string) string {
-	name, isHook := strings.CutPrefix(pointer, "/notify/")
-	name, isSecret := strings.CutSuffix(name, "/webhook/secret")
-	if !isHook || !isSecret {
-		return pointer
-	}
-
-	webhook := attribute.Get[types.Object](attribute.Entry(notify, name), "webhook")
-	usesFormerName := !attribute.Get[types.String](webhook, "secret").IsNull() ||
-		!attribute.Get[types.Int64](webhook, "secret_version").IsNull()
-	if !usesFormerName {
+func webhookPointer(pointer string) string {
+	if strings.HasPrefix(pointer, "/notify/") && strings.HasSuffix(pointer, "/webhook/secret") {
 		return pointer + "_wo"
 	}
 	return pointer

@@ -37,7 +37,7 @@ func (m *instanceModel) DirectorsToValidate() []string {
 
 // ConfigPointer maps priority, interface and addresses to a director's member, if they are set there.
 func (m *instanceModel) ConfigPointer(director, pointer string) string {
-	pointer = notify.ConfigPointer(m.Notify, director, m.authPassPointer(pointer))
+	pointer = notify.ConfigPointer(m.Notify, director, authPassPointer(pointer))
 	if m.Members.IsNull() || director == "" {
 		return pointer
 	}

@@ -21,8 +21,6 @@ type protocolModel struct {
 	ChecksumCompatibility types.String `tfsdk:"checksum_compatibility"`
 	AuthPassWO            types.String `tfsdk:"auth_pass_wo"`
 	AuthPassWOVersion     types.Int64  `tfsdk:"auth_pass_wo_version"`
-	AuthPass              types.String `tfsdk:"auth_pass"`
-	AuthPassVersion       types.Int64  `tfsdk:"auth_pass_version"`
 	AuthHMAC              types.Object `tfsdk:"auth_hmac"`
 	Unicast               types.Bool   `tfsdk:"unicast"`
 	AdditionalPeers       types.List   `tfsdk:"additional_unicast_peers"`
@@ -73,18 +71,17 @@ func addProtocolAttributes(attributes map[string]schema.Attribute) {
 				"`unicast_ttl`, which allows no router between members. Lower it by one for each router on the path.",
 		},
 	})
-	attribute.AddFormerSecret(attributes, "auth_pass")
 }
 
 // copySecrets copies the password and the keys from the configuration.
 func (m *protocolModel) copySecrets(config protocolModel) {
 	m.configAuthHMAC = config.AuthHMAC
-	m.configAuthPass = attribute.StringOr(config.AuthPassWO, attribute.StringOr[spec.Secret](config.AuthPass, ""))
+	m.configAuthPass = attribute.StringOr[spec.Secret](config.AuthPassWO, "")
 }
 
 // authPassPointer returns the password's location in the configuration.
-func (m *protocolModel) authPassPointer(pointer string) string {
-	if pointer == "/auth_pass" && m.AuthPass.IsNull() && m.AuthPassVersion.IsNull() {
+func authPassPointer(pointer string) string {
+	if pointer == "/auth_pass" {
 		return pointer + "_wo"
 	}
 	return pointer
@@ -95,7 +92,7 @@ func (m *protocolModel) protocolToSpec(v *spec.VRRPInstance) {
 	v.Version = attribute.IntOr(m.Version, v.Version)
 	v.ChecksumCompatibility = attribute.StringOr(m.ChecksumCompatibility, v.ChecksumCompatibility)
 	v.AuthPass = m.configAuthPass
-	v.AuthPassVersion = attribute.ReadSecretVersion(m.AuthPassWOVersion, m.AuthPassVersion)
+	v.AuthPassVersion = attribute.IntOr(m.AuthPassWOVersion, 0)
 	v.AuthHMAC = authHMACSpec(m.AuthHMAC, m.configAuthHMAC)
 	v.UnicastTTL = attribute.IntOr(m.UnicastTTL, v.UnicastTTL)
 	v.UnicastMinimumTTL = attribute.IntOr(m.UnicastMinimumTTL, 0)
@@ -105,9 +102,8 @@ func (m *protocolModel) protocolToSpec(v *spec.VRRPInstance) {
 func (m *protocolModel) protocolFromSpec(v spec.VRRPInstance) {
 	m.Version = types.Int64Value(int64(v.Version))
 	m.ChecksumCompatibility = types.StringValue(string(v.ChecksumCompatibility))
-	m.AuthPass, m.AuthPassWO = types.StringNull(), types.StringNull()
-	m.AuthPassWOVersion, m.AuthPassVersion = attribute.SecretVersionValues(v.AuthPassVersion, m.AuthPassWOVersion,
-		m.AuthPassVersion)
+	m.AuthPassWO = types.StringNull()
+	m.AuthPassWOVersion = attribute.IntValue(v.AuthPassVersion, m.AuthPassWOVersion)
 	m.AuthHMAC = authHMACObject.Value(v.AuthHMAC, m.AuthHMAC)
 	m.UnicastTTL = types.Int64Value(int64(v.UnicastTTL))
 	m.UnicastMinimumTTL = attribute.IntValue(v.UnicastMinimumTTL, m.UnicastMinimumTTL)

@@ -98,12 +98,9 @@ func settingsEdits(all scope) {
 	s.wrong(`sysctls.ip_forward=false`, natReady, inheritedForwarding, given("/"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
 	s.wrong(`sysctls.sloppy_tcp=false; sysctls.expire_nodest_conn=true`, on(Anycast), tagged("anycast"))
 
-	timeouts := s.and(with(`timeouts=; operation_timeouts=; connection_timeouts=; sysctls.schedule_icmp=true`))
+	timeouts := s.and(with(`timeouts=; connection_timeouts=; sysctls.schedule_icmp=true`))
 	timeoutEdits(timeouts.in("timeouts"))
-	timeoutEdits(timeouts.in("operation_timeouts"))
-	for _, attribute := range []string{"connection_timeouts", "timeouts"} {
-		timeouts.in(attribute).right(`tcp="20m"; tcp_fin="30s"; udp="1m"`)
-	}
+	timeouts.in("connection_timeouts").right(`tcp="20m"; tcp_fin="30s"; udp="1m"`)
 
 	sync := s.in("connection_sync", with(`interface="eth0"`))
 	sync.right(`interface="eth1"; group="224.0.0.82"; max_length=1200; port=8849; refresh="30s"; sync_id=9; ttl=2;

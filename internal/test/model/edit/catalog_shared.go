@@ -27,7 +27,6 @@ func hookEdits(s scope, state string) {
 	webhook.each(Slip, `url="http://192.0.2.25:81/"`)
 	webhook.right(`ca_cert_pem=file("ca.pem")`, with(`url="https://192.0.2.25/"`))
 	webhook.right(`secret_wo=sha1("new"); secret_wo_version=2`, with(`secret_wo=sha1("old"); secret_wo_version=1`))
-	webhook.right(`secret=sha1("new"); secret_version=4`, with(`secret=sha1("old"); secret_version=3`))
 }
 
 // forwardingEdits declares the edits of the attributes that real servers inherit from their service.

@@ -63,11 +63,9 @@ func electionEdits(s scope) {
 	s.wrong(`interface="down0"; interface="eht0"`, when(func(c Config) bool { return !c.has(instance + ".members.d1.interface") }))
 	s.wrong(`interface="eth1"`, tagged("with-vip"), when(func(c Config) bool { return !c.has(instance + ".address_options") }))
 	s.right(`version=2`)
-	password := s.and(given(`version=2`), with(`auth_pass=; auth_pass_version=; auth_pass_wo=; auth_pass_wo_version=`))
+	password := s.and(given(`version=2`), with(`auth_pass_wo=; auth_pass_wo_version=`))
 	password.right(`auth_pass_wo="first"`, with(`auth_pass_wo_version=1`))
 	password.right(`auth_pass_wo_version=2`, with(`auth_pass_wo="second"`))
-	password.right(`auth_pass="third"`, with(`auth_pass_version=3`))
-	password.right(`auth_pass_version=4`, with(`auth_pass="fourth"`))
 	hmacEdits(s.and(with(`auth_hmac=`)).in("auth_hmac"))
 
 	s = s.and(onPairs, when(func(c Config) bool { return len(c.Carriers()) == 2 }))

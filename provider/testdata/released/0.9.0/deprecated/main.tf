@@ -1,21 +1,21 @@
-# Every attribute that 0.9.0 calls deprecated.
+# The state has every attribute that 0.9.0 calls deprecated. This configuration has their replacements.
 
 locals {
   notify = {
-    pager = { webhook = { url = "https://hooks.example.com/lvs", secret = "0123456789abcdef01234567", secret_version = 2 } }
+    pager = { webhook = { url = "https://hooks.example.com/lvs", secret_wo = "0123456789abcdef01234567", secret_wo_version = 2 } }
   }
 }
 
 resource "lvs_vrrp_instance" "web" {
-  name              = "web"
-  virtual_router_id = 51
-  interface         = "eth0"
-  virtual_addresses = ["192.0.2.100/24"]
-  members           = { d1 = { priority = 150 }, d2 = { priority = 100 } }
-  version           = 2
-  auth_pass         = "s3cret"
-  auth_pass_version = 3
-  notify            = local.notify
+  name                 = "web"
+  virtual_router_id    = 51
+  interface            = "eth0"
+  virtual_addresses    = ["192.0.2.100/24"]
+  members              = { d1 = { priority = 150 }, d2 = { priority = 100 } }
+  version              = 2
+  auth_pass_wo         = "s3cret"
+  auth_pass_wo_version = 3
+  notify               = local.notify
 }
 
 resource "lvs_virtual_server" "web" {
@@ -41,6 +41,6 @@ resource "lvs_anycast_address" "edge" {
 }
 
 resource "lvs_ipvs_settings" "all" {
-  timeouts           = { tcp = "1h", tcp_fin = "1m", udp = "2m" }
-  operation_timeouts = { create = "3m", update = "4m", delete = "5m" }
+  connection_timeouts = { tcp = "1h", tcp_fin = "1m", udp = "2m" }
+  timeouts            = { create = "3m", update = "4m", delete = "5m" }
 }

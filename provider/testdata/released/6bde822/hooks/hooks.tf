@@ -18,9 +18,9 @@ resource "lvs_vrrp_instance" "web" {
     # A web server is told of every change of state.
     pager = {
       webhook = {
-        url            = "https://hooks.example.com/lvs"
-        secret         = var.webhook_secret
-        secret_version = 1
+        url               = "https://hooks.example.com/lvs"
+        secret_wo         = var.webhook_secret
+        secret_wo_version = 1
       }
     }
     # A program on the director, when it takes the role over or gives it up.
@@ -47,7 +47,7 @@ resource "lvs_virtual_server" "web" {
   notify = {
     # Its own states are up and down, those of its real servers healthy and unhealthy.
     pager = {
-      webhook = { url = "https://hooks.example.com/lvs", secret = var.webhook_secret, secret_version = 1 }
+      webhook = { url = "https://hooks.example.com/lvs", secret_wo = var.webhook_secret, secret_wo_version = 1 }
       states  = ["down", "unhealthy"]
     }
   }

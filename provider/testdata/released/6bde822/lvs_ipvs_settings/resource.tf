@@ -3,7 +3,7 @@ resource "lvs_ipvs_settings" "all" {
     interface = "eth1"
     sync_id   = 51
   }
-  timeouts = {
+  connection_timeouts = {
     tcp = "1h"
     udp = "1m"
   }
