@@ -107,7 +107,8 @@ func (r *clusterResource[Spec, State, M]) createOn(ctx context.Context, director
 
 	plan := r.kind.Creation(ctx, rollout.Change[Spec]{Cluster: r.cluster, ID: r.kind.id(m.Key()), Keep: directors, Want: m.ToSpec})
 	return rollout.Run(ctx, plan, rollout.Writer[Spec]{
-		Put: func(ctx context.Context, d *cluster.Director, _ rollout.Step) (Spec, error) { return put(ctx, d) },
+		Put:      func(ctx context.Context, d *cluster.Director, _ rollout.Step) (Spec, error) { return put(ctx, d) },
+		Writable: testDisk,
 	}).Written
 }
 

@@ -19,7 +19,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/rollout"
 )
 
-// Kind adds to a kind's descriptor what plans and applies need to know. Start with NewKind.
+// Kind adds to a kind's descriptor what plans and applies need to know. Start with NewKind. A kind sets only the
+// functions that apply to it, and the lifecycle skips the step of one that is nil.
 type Kind[Spec, State any] struct {
 	descriptor *spec.Descriptor[Spec, State]
 	// TypeName is the name of the Terraform resource. Title is its name in summaries of diagnostics.
@@ -32,7 +33,7 @@ type Kind[Spec, State any] struct {
 	Rollout rollout.Strategy[Spec]
 	// Creation orders the directors of a create that can interrupt traffic. If it is nil, all are written in parallel.
 	Creation rollout.Strategy[Spec]
-	// Elsewhere returns the value of client.PutOptions.Elsewhere for an object. It may be nil.
+	// Elsewhere returns the value of client.PutOptions.Elsewhere for an object.
 	Elsewhere func(ctx context.Context, c *cluster.Cluster, v Spec) []string
 
 	// Fit checks an object against the others of a director. It is nil if the check depends on the host, so that only the
@@ -49,14 +50,14 @@ type Kind[Spec, State any] struct {
 	// Failure returns why an object fails on a director, or "", and what follows if it fails on all of them. It is nil
 	// for kinds that are not checked.
 	Failure func(s *spec.Snapshot, key string) (why, consequence string)
-	// CheckResults returns the results of the checks that a write of an object can break. It may be nil.
+	// CheckResults returns the results of the checks that a write of an object can break.
 	CheckResults func(key string, o *spec.Object[Spec, State]) checkresult.Results
-	// AfterUpdate warns of an effect that a plan with unknown values cannot foresee. It may be nil.
+	// AfterUpdate warns of an effect that a plan with unknown values cannot foresee.
 	AfterUpdate func(ctx context.Context, d *cluster.Director, key string, v Spec) diag.Diagnostics
-	// Ineligible returns why a director cannot hold the VIPs of an object that was just written, or "". It may be nil.
+	// Ineligible returns why a director cannot hold the VIPs of an object that was just written, or "".
 	Ineligible func(*spec.Object[Spec, State]) string
 	// Outage judges an object across its directors. condition completes the summary of the warning, as in "Is Down",
-	// and is empty if there is nothing to report. Outage may be nil.
+	// and is empty if there is nothing to report.
 	Outage func(j *serving.Judge, key string) (condition string, w spec.Warning)
 
 	// Alternative is the type name of the resource that may have made the same object, or "".
@@ -67,18 +68,17 @@ type Kind[Spec, State any] struct {
 	// immediately.
 	Drains func(s *spec.Snapshot, key string) []string
 
-	// Edits records a planned change that may be one half of an edit of a service. It may be nil.
+	// Edits records a planned change that may be one half of an edit of a service.
 	Edits edits.Recorder[Spec]
-	// Stage reports whether an object has a staged edit, and whether a write retries that. It may be nil.
+	// Stage reports whether an object has a staged edit, and whether a write retries that.
 	Stage func(s *spec.Snapshot, key string) (staged, awaitsWrite bool)
 	// TakesPorts is set if a conflict of a write may be a cutover that the plan has missed.
 	TakesPorts bool
 	// VIPs is set for kinds that have VIPs.
 	VIPs *VIPs[Spec]
-	// AtStake returns the VIPs that a director may lose if a change of the object trips a tracker. It may be nil, and
-	// requires Failure.
+	// AtStake returns the VIPs that a director may lose if a change of the object trips a tracker. It requires Failure.
 	AtStake func(s *spec.Snapshot, key string) []netip.Addr
-	// Reweigh predicts the effect of a change of the trackers. It returns false unless only their weights change. It may be nil.
+	// Reweigh predicts the effect of a change of the trackers. It returns false unless only their weights change.
 	Reweigh func(present map[string]*spec.Object[Spec, State], want func(director string) Spec) (Reweighing, bool)
 	// Election is set for kinds whose directors elect the holder of the VIPs.
 	Election *Election[Spec]
@@ -87,13 +87,13 @@ type Kind[Spec, State any] struct {
 	Naming Naming[Spec]
 	// Rules check the object against the other objects of the same plan.
 	Rules conflicts.Rules[Spec]
-	// Impact warns of what clients will notice of a plan. It sees every planned object, changed or not. It may be nil.
+	// Impact warns of what clients will notice of a plan. It sees every planned object, changed or not.
 	Impact func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
 	// Cutover rejects a change that could leave a port without a service. Unlike Impact, it also sees the plans that an apply
-	// makes between its writes. It may be nil.
+	// makes between its writes.
 	Cutover func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
 	// NetImpact is like Impact, but sees a destroy or a replacement as an update if another resource takes the object over. It
-	// is called repeatedly as the plan grows, and must not block. It may be nil.
+	// is called repeatedly as the plan grows, and must not block.
 	NetImpact func(impact.Change[Spec]) diag.Diagnostics
 }
 

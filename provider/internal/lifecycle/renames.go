@@ -27,7 +27,8 @@ type Naming[Spec any] struct {
 	Parent spec.Kind
 	// Same reports whether the kernel and the network see one object in two specs. Kinds without a parent need it.
 	Same func(a, b Spec) bool
-	// Endpoint identifies an object in the kernel, so that a new resource can take it over under a new name. It may be nil.
+	// Endpoint identifies an object in the kernel, so that a new resource can take it over under a new name. Without it,
+	// only the name identifies the object.
 	Endpoint func(Spec) string
 	// Needs lists the attributes that must be known before a plan can compare two objects.
 	Needs []string

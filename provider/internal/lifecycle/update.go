@@ -215,7 +215,7 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[
 		Undo: func(ctx context.Context, d *cluster.Director) error {
 			return r.kind.undo(ctx, d, m.Key(), r.cluster.Origin)
 		},
-		Writable: func(ctx context.Context, d *cluster.Director) error { return d.Client.Writable(ctx) },
+		Writable: testDisk,
 	})
 
 	for name, err := range down {
@@ -223,6 +223,8 @@ func (r *clusterResource[Spec, State, M]) rollOut(ctx context.Context, w *write[
 	}
 	return result
 }
+
+func testDisk(ctx context.Context, d *cluster.Director) error { return d.Client.Writable(ctx) }
 
 // statusAfterFailure reads the object's status on a director that failed to change it.
 func (r *clusterResource[Spec, State, M]) statusAfterFailure(ctx context.Context, d *cluster.Director, m M) *placement.Status {

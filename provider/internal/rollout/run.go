@@ -30,7 +30,7 @@ type Plan struct {
 	// and the earlier ones return to their previous form while a write stalls.
 	Lacks    func(context.Context, *cluster.Director) bool
 	Warnings diag.Diagnostics
-	// Report returns the problems that did not stop the steps. It may be nil.
+	// Report returns the problems that did not stop the steps. It is nil if the steps collect none.
 	Report func() diag.Diagnostics
 	// Hears reports whether a held director receives adverts, so that the active one must have the change. Holds require it.
 	Hears func(context.Context, *cluster.Director) bool
@@ -58,9 +58,9 @@ type Interim int
 type Writer[Spec any] struct {
 	Put    func(ctx context.Context, d *cluster.Director, step Step) (Spec, error)
 	Delete func(context.Context, *cluster.Director) (spec.KeptReason, error)
-	// Undo reverses the last Put of this rollout. It may be nil.
+	// Undo reverses the last Put of this rollout. It is nil for a create, whose caller rolls back.
 	Undo func(context.Context, *cluster.Director) error
-	// Writable returns an error if a director cannot store a change now. It may be nil.
+	// Writable returns an error if a director cannot store a change now.
 	Writable func(context.Context, *cluster.Director) error
 }
 
@@ -167,7 +167,7 @@ func (r *Result[Spec]) warnOfHolds(holds map[string]time.Duration) {
 // disk. A stalled write can be neither withdrawn nor undone, so this is asked in advance.
 func (p Plan) unwritable(ctx context.Context, writable func(context.Context, *cluster.Director) error) map[string]error {
 	separates := p.MustAgree || slices.ContainsFunc(p.Steps, func(s Step) bool { return s.Hold > 0 })
-	if !separates || writable == nil {
+	if !separates {
 		return nil
 	}
 

@@ -50,6 +50,7 @@ func TestRolloutStopsAtTheFirstFailure(t *testing.T) {
 			{Directors: d[2:], Before: call("before"), After: call("after")},
 			{Directors: d[:1]},
 		}}, Writer[int]{
+			Writable: alwaysWritable,
 			Put: func(ctx context.Context, d *cluster.Director, step Step) (int, error) {
 				if step.Hold > 0 {
 					return 0, call("hold")(ctx, d)
@@ -83,7 +84,7 @@ func TestOnlyAnUninterruptibleRolloutSurvivesCancellation(t *testing.T) {
 	for uninterruptible, want := range map[bool]int{false: 1, true: 2} {
 		ctx, cancel := context.WithCancel(t.Context())
 		result := Run(ctx, Plan{Uninterruptible: uninterruptible, Steps: []Step{{Directors: d[:1]}, {Directors: d[1:]}}},
-			Writer[int]{Put: func(ctx context.Context, _ *cluster.Director, _ Step) (int, error) {
+			Writer[int]{Writable: alwaysWritable, Put: func(ctx context.Context, _ *cluster.Director, _ Step) (int, error) {
 				defer cancel()
 				return 0, ctx.Err()
 			}})
@@ -151,6 +152,7 @@ func TestRolloutRestoresTheDirectorsThatItHasChanged(t *testing.T) {
 		var undone, warnings []string
 		hears := func(context.Context, *cluster.Director) bool { return test.hears }
 		result := Run(t.Context(), Plan{Steps: test.steps, Hears: hears}, Writer[int]{
+			Writable: alwaysWritable,
 			Put: func(_ context.Context, to *cluster.Director, _ Step) (int, error) {
 				return 0, map[string]error{"active": test.failure}[to.Name]
 			},
@@ -184,7 +186,8 @@ func TestDirectorsThatMustAgreeGetAChangeTogetherOrNotAtAll(t *testing.T) {
 		plan := Change[int]{Drop: d[2:]}.InBatches(d[:1], d[1:2])
 		plan.MustAgree = true
 		result := Run(t.Context(), plan, Writer[int]{
-			Put: func(_ context.Context, to *cluster.Director, _ Step) (int, error) { return 0, test.failures[to.Name] },
+			Writable: alwaysWritable,
+			Put:      func(_ context.Context, to *cluster.Director, _ Step) (int, error) { return 0, test.failures[to.Name] },
 			Delete: func(_ context.Context, on *cluster.Director) (spec.KeptReason, error) {
 				return "", test.failures[on.Name]
 			},
@@ -220,3 +223,5 @@ func TestNoDirectorIsSeparatedFromOneThatCannotWrite(t *testing.T) {
 		}
 	}
 }
+
+func alwaysWritable(context.Context, *cluster.Director) error { return nil }

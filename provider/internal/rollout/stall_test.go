@@ -47,6 +47,7 @@ func TestEarlierWritesAreWithdrawnDuringAStall(t *testing.T) {
 			plan.MustAgree = true
 			plan.Lacks = func(context.Context, *cluster.Director) bool { return test.lacks }
 			result := Run(t.Context(), plan, Writer[int]{
+				Writable: alwaysWritable,
 				Put: func(_ context.Context, d *cluster.Director, _ Step) (int, error) {
 					if d.Name == "b" {
 						time.Sleep(test.stall)
