@@ -36,7 +36,10 @@ func (d *testDirector) intercept(api *httpapi.Config) {
 	d.components = own.Director
 	d.store, d.events, d.routers = own.Store.(*store.Store), own.Events.(*event.Log), own.Routers
 	api.Director, api.Partners = amendedDirector{own.Director, d}, noPartners{own.Partners}
-	api.Snapshots = &snapshot.Cache{Status: api.Director.Status, Desired: own.Store.Desired, Events: own.Events.Status}
+	api.Snapshots = &snapshot.Cache{
+		Status: api.Director.Status, Desired: own.Store.Desired, Events: own.Events.Status,
+		Partners: func() spec.Partners { return nil }, JustWritten: func() []spec.Subject { return nil },
+	}
 	api.Routers, api.Anycast = assignedRoles{api.Director}, assignedRoles{api.Director}
 	api.SpecWarnings = func(v any) spec.Warnings { return slices.Concat(own.SpecWarnings(v), d.imposed().planWarnings) }
 	api.Table = func(ctx context.Context) (spec.IPVSTable, error) {

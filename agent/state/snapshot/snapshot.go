@@ -25,9 +25,8 @@ const (
 // Cache builds snapshots. It reuses one only while no commit, event or request has changed anything, so its age matters only
 // for what the agent has to look for: changes by other programs, and the text of reasons.
 type Cache struct {
-	Status  func(context.Context) spec.Status
-	Desired func() spec.Desired
-	// Events, Partners and JustWritten may be nil.
+	Status      func(context.Context) spec.Status
+	Desired     func() spec.Desired
 	Events      func() spec.EventsStatus
 	Partners    func() spec.Partners
 	JustWritten func() []spec.Subject
@@ -91,11 +90,7 @@ func (c *Cache) ReadStatus(ctx context.Context) spec.Status {
 }
 
 func (c *Cache) version() version {
-	v := version{revision: c.Desired().Revision, invalidations: c.invalidations.Load()}
-	if c.Events != nil {
-		v.events = c.Events().Revision
-	}
-	return v
+	return version{revision: c.Desired().Revision, events: c.Events().Revision, invalidations: c.invalidations.Load()}
 }
 
 // has reports whether the last snapshot exists and has a version. It requires c.mu.
@@ -120,12 +115,7 @@ func (c *Cache) build(e Entry, status spec.Status) {
 	desired := c.Desired()
 	body := spec.NextSnapshot(c.last.Body, desired, status)
 	body.Unmanaged = desired.Unmanaged(e.begun)
-	if c.Partners != nil {
-		body.Partners = c.Partners()
-	}
-	if c.JustWritten != nil {
-		body.JustWritten = c.JustWritten()
-	}
+	body.Partners, body.JustWritten = c.Partners(), c.JustWritten()
 	e.Body = &body
 	e.Events = status.Events.Revision
 	e.servers = body.Servers()

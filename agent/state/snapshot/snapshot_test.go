@@ -23,10 +23,11 @@ func TestPollingReusesASnapshotBySizeUntilSomethingIsKnownToChange(t *testing.T)
 			}
 			var builds int
 			var events spec.EventsStatus
-			c := &Cache{
+			c := completed(&Cache{
 				Status:  func(context.Context) spec.Status { builds++; return spec.Status{} },
-				Desired: func() spec.Desired { return d }, Events: func() spec.EventsStatus { return events },
-			}
+				Desired: func() spec.Desired { return d },
+			})
+			c.Events = func() spec.EventsStatus { return events }
 			first := c.Recent(t.Context())
 			for i, step := range []struct {
 				do     func()
@@ -53,7 +54,7 @@ func TestEachChangeOfTheStatusChangesTheETag(t *testing.T) {
 	server := spectest.Snapshot(d).VirtualServers["web"].RealServers
 	address := slices.Sorted(maps.Keys(server))[0]
 	var status spec.Status
-	c := &Cache{Status: func(context.Context) spec.Status { return status }, Desired: func() spec.Desired { return d }}
+	c := completed(&Cache{Status: func(context.Context) spec.Status { return status }, Desired: func() spec.Desired { return d }})
 	for name, service := range map[string]spec.VirtualServerStatus{
 		"nothing":        {},
 		"healthy server": {RealServers: map[string]spec.RealServerStatus{address: {RealServerState: spec.RealServerState{Healthy: true}}}},
@@ -77,7 +78,7 @@ func TestRebuildingDoesNotModifyAnEarlierSnapshot(t *testing.T) {
 		d := spectest.State()
 		address := d.ServersOf("web")[0].Address.String()
 		var status spec.Status
-		c := &Cache{Status: func(context.Context) spec.Status { return status }, Desired: func() spec.Desired { return d }}
+		c := completed(&Cache{Status: func(context.Context) spec.Status { return status }, Desired: func() spec.Desired { return d }})
 		first := c.New(t.Context())
 		status.VirtualServers = map[string]spec.VirtualServerStatus{"web": {
 			RealServers: map[string]spec.RealServerStatus{address: {RealServerState: spec.RealServerState{Healthy: true}}},
@@ -104,7 +105,7 @@ func TestReadingTheStatusRenewsTheSnapshot(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			c, reads := &Cache{Desired: func() spec.Desired { return spec.Desired{} }}, 0
+			c, reads := completed(&Cache{Desired: func() spec.Desired { return spec.Desired{} }}), 0
 			c.Status = func(context.Context) spec.Status {
 				reads++
 				status := spec.Status{Version: strconv.Itoa(reads)}
@@ -127,10 +128,10 @@ func TestStatusDoesNotWaitForASnapshot(t *testing.T) {
 		stalls := make(chan time.Duration, 1)
 		stalls <- time.Minute
 		close(stalls)
-		c := &Cache{
+		c := completed(&Cache{
 			Status:  func(context.Context) spec.Status { time.Sleep(<-stalls); return spec.Status{} },
 			Desired: func() spec.Desired { return spec.Desired{} },
-		}
+		})
 		go c.New(t.Context())
 		synctest.Wait()
 		began := time.Now()
@@ -139,4 +140,12 @@ func TestStatusDoesNotWaitForASnapshot(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 	})
+}
+
+// completed gives a cache the rest of a director without events, partners or recent writes.
+func completed(c *Cache) *Cache {
+	c.Events = func() spec.EventsStatus { return spec.EventsStatus{} }
+	c.Partners = func() spec.Partners { return nil }
+	c.JustWritten = func() []spec.Subject { return nil }
+	return c
 }
