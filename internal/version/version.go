@@ -2,6 +2,7 @@
 package version
 
 import (
+	"regexp"
 	"runtime/debug"
 	"strings"
 )
@@ -26,3 +27,12 @@ func ofModule(version string) string {
 	}
 	return unset // "(devel)", or nothing
 }
+
+// Oldest is the oldest release that works with this one, as a partner, an agent or the predecessor in an in-place upgrade.
+const Oldest = "0.9.0"
+
+var unsupported = regexp.MustCompile(`^v?0\.[1-8]\.`)
+
+// IsUnsupported reports whether a version is a release before Oldest. A build without a release number is not, such as "dev" or
+// Go's pseudo-version 0.0.0-TIME-COMMIT.
+func IsUnsupported(version string) bool { return unsupported.MatchString(version) }

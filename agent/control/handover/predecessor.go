@@ -7,12 +7,13 @@ import (
 	"io"
 	"net"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/version"
 )
 
 // offerTimeout bounds the wait for the offer, which is sent immediately.
@@ -20,10 +21,6 @@ const offerTimeout = 10 * time.Second
 
 // maxListeners is the maximum number of sockets in an offer.
 const maxListeners = 16
-
-// unsupportedRelease matches the releases before 0.9.0, whose handover has the same Protocol but is not supported. It does not
-// match a build without a release number, such as "dev" or Go's pseudo-version 0.0.0-TIME-COMMIT.
-var unsupportedRelease = regexp.MustCompile(`^v?0\.[1-8]\.`)
 
 // Predecessor is the new process's handle on the running one.
 //
@@ -89,9 +86,9 @@ func accept(fd int) (_ *Predecessor, err error) {
 			offer.Protocol,
 			Protocol,
 		)
-	case unsupportedRelease.MatchString(offer.Version):
-		return nil, fmt.Errorf("the running agent is version %s, and an in-place upgrade needs 0.9.0 or later: "+
-			`restart the agent instead (systemctl restart lvs-agent), as the guide "Upgrading and Rebooting" describes`, offer.Version)
+	case version.IsUnsupported(offer.Version):
+		return nil, fmt.Errorf("the running agent is version %s, and an in-place upgrade needs %s or later: "+
+			`restart the agent instead (systemctl restart lvs-agent), as the guide "Upgrading and Rebooting" describes`, offer.Version, version.Oldest)
 	case len(offer.Listeners) > maxListeners:
 		return nil, fmt.Errorf("the running agent offers %d sockets", len(offer.Listeners))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/internal/version"
 )
 
 // Director is one director of a cluster. It keeps one snapshot, which serves all reads of this provider instance.
@@ -76,9 +77,9 @@ func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 
 	if !d.hasRead {
 		d.read, d.etag, d.readErr = d.Client.SnapshotIfChanged(ctx, "")
-		if d.readErr == nil && isTooOld(d.read.Version) {
-			d.readErr = fmt.Errorf("director %s runs lvs-agent %s, but this provider requires 0.%d.0 or later: upgrade that agent first",
-				d.Name, d.read.Version, oldestMinorVersion)
+		if d.readErr == nil && version.IsUnsupported(d.read.Version) {
+			d.readErr = fmt.Errorf("director %s runs lvs-agent %s, but this provider requires %s or later: upgrade that agent first",
+				d.Name, d.read.Version, version.Oldest)
 			d.read = nil
 		}
 		d.readAt = time.Now()
@@ -86,17 +87,6 @@ func (d *Director) Snapshot(ctx context.Context) (*spec.Snapshot, error) {
 		d.hasRead = !errors.Is(d.readErr, context.Canceled)
 	}
 	return d.read, d.readErr
-}
-
-// oldestMinorVersion identifies the first release that has every route and header that the provider relies on. An older agent
-// would ignore some of them, and so apply a change without its safeguards.
-const oldestMinorVersion = 9
-
-// isTooOld reports whether an agent predates that release. A build without a version number, such as "dev", does not.
-func isTooOld(version string) bool {
-	var minor int
-	_, err := fmt.Sscanf(version, "0.%d.", &minor)
-	return err == nil && minor < oldestMinorVersion
 }
 
 // Snapshots returns the shared snapshots of several directors.
