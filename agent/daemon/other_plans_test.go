@@ -194,12 +194,12 @@ func TestImportHidesAnObjectFromOthersOnlyIfItsTokenMayWriteIt(t *testing.T) {
 			}
 			return tokens
 		}
-		for _, step := range []struct{ token, route, claim, want string }{
-			{"ci", "plan-notes", `"manages":"state"`, "[admin audit]"},
-			{"audit", "transfers", `"to":"resource"`, "[admin]"},
-			{"team", "plan-notes", `"manages":"import"`, "[]"},
+		for _, step := range []struct{ token, claim, want string }{
+			{"ci", `"manages":"state"`, "[admin audit]"},
+			{"audit", `"manages":"import"`, "[admin]"},
+			{"team", `"manages":"import"`, "[]"},
 		} {
-			a.as(step.token, http.MethodPost, write{step.route, `{"kind":"real_server","key":"web/192.0.2.33:80","plan":"p",` + step.claim + "}"})
+			a.as(step.token, http.MethodPost, write{"plan-notes", `{"kind":"real_server","key":"web/192.0.2.33:80","plan":"p",` + step.claim + "}"})
 			if got := fmt.Sprint(reportedTo()); got != step.want {
 				t.Errorf("after the claim of %s, it is reported to %s, want %s", step.token, got, step.want)
 			}
