@@ -46,6 +46,7 @@ linters:
             - net/netip
             - slices
             - time
+            - github.com/lvs-director/terraform-provider-lvs/internal/inetsum
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
         unsafe:

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 )
@@ -76,7 +75,7 @@ func verdictOn(report spec.Serving, c edit.Config, s edit.Service) (_ spec.Servi
 	if s.Name == "" {
 		verdict, known = report.VRRPInstances[c.ProxyInstance()]
 	}
-	if verdict.Served.Reason == serving.TwoHolders {
+	if verdict.Served.Reason == spec.Reason(spec.WarningSplitBrain) {
 		verdict.Served.Verdict = spec.VerdictUnknown
 	}
 	return verdict, known
