@@ -18,7 +18,7 @@ import (
 // that, the next comparison removes those that are still unconfigured.
 func (b *Balancer) adopt(seen observation, desired spec.Desired, now time.Time) {
 	for name, v := range desired.VirtualServers {
-		key := serviceKey(v)
+		key := KeyOf(v)
 		if _, wanted := seen.desired[key]; !wanted {
 			continue // it is on standby
 		}

@@ -39,6 +39,14 @@ type Checks interface {
 	Server(spec.ServerKey) (h spec.Health, reason string)
 }
 
+// TableObserver follows the real servers in the kernel's table. It is called during a pass, and must not call the Balancer.
+type TableObserver interface {
+	// Removing precedes a write. expires means that the kernel will end the connections of the servers that it removes.
+	Removing(ops []ipvs.Op, expires bool)
+	// Observed follows a pass that has read some services. It may keep their maps, which do not change.
+	Observed(services []ipvs.ServiceKey, table ipvs.Table)
+}
+
 // Config configures a Balancer. All dependencies are required.
 type Config struct {
 	Kernel Kernel
@@ -71,7 +79,8 @@ type Config struct {
 	// EndsConnections.
 	Expiring func(remove func())
 	// Barred returns why a virtual server must stay out of the table, or "".
-	Barred func(name string) string
+	Barred   func(name string) string
+	Observer TableObserver
 }
 
 // Balancer reconciles the kernel's table with the desired services and their health. It is safe for concurrent use, whether
@@ -95,6 +104,7 @@ type Balancer struct {
 	prepareReset       func([]ipvs.Op) func()
 	expiring           func(remove func())
 	barred             func(name string) string
+	observer           TableObserver
 	places             places
 
 	// passing is a semaphore that is held during a pass. It guards the fields below.
@@ -163,6 +173,7 @@ func New(c Config) *Balancer {
 		prepareReset:       c.PrepareReset,
 		expiring:           c.Expiring,
 		barred:             c.Barred,
+		observer:           c.Observer,
 		places:             places{disk: c.Places},
 
 		passing:   make(chan struct{}, 1),

@@ -31,7 +31,7 @@ func Compute(desired spec.Desired, s states) ipvs.Table {
 		if s.services[name].usesSorryServer(&v) {
 			service.Destinations[v.SorryServer.AddrPort()] = sorryServer(v)
 		}
-		table[serviceKey(v)] = service
+		table[KeyOf(v)] = service
 	}
 
 	for name, servers := range desired.RealServers {
@@ -58,7 +58,7 @@ func addServers(
 	table ipvs.Table, name string, v spec.VirtualServer, servers map[netip.AddrPort]spec.RealServer,
 	drains map[netip.AddrPort]spec.Drain, s states,
 ) {
-	service := table[serviceKey(v)]
+	service := table[KeyOf(v)]
 	pool := s.services[name]
 	serverStates := s.servers[name]
 	slowStarts := s.slowStarts[name]
@@ -132,13 +132,13 @@ func quiesce(table ipvs.Table, v spec.VirtualServer, address netip.AddrPort, d i
 		return
 	}
 
-	service := table[serviceKey(v)]
+	service := table[KeyOf(v)]
 	keepPlace(service, address, d)
 	d.Weight = 0
 	service.Destinations[address] = d
 
 	service.Flags |= fallback(v.Scheduler)
-	table[serviceKey(v)] = service
+	table[KeyOf(v)] = service
 }
 
 // placement returns the hash slot placement of an mh service, or nil for other schedulers. It makes directors with equal
@@ -159,8 +159,8 @@ func keepPlace(service ipvs.Service, address netip.AddrPort, d ipvs.Destination)
 
 // The functions below convert a valid spec (see spec.Validate) to the kernel's types.
 
-// serviceKey returns the kernel's key of a service.
-func serviceKey(v spec.VirtualServer) ipvs.ServiceKey {
+// KeyOf returns the kernel's key of a service.
+func KeyOf(v spec.VirtualServer) ipvs.ServiceKey {
 	if mark := v.Mark(); mark != 0 {
 		family := ipvs.IPv4
 		if v.AddressFamily() == spec.IPv6 {

@@ -21,7 +21,7 @@ func (b *Balancer) Connections(ctx context.Context, name string) (map[netip.Addr
 		return nil, nil
 	}
 
-	key := serviceKey(desired.VirtualServers[name])
+	key := KeyOf(desired.VirtualServers[name])
 	_, stats, err := b.kernel.ReadServices(ctx, key)
 	counts := map[netip.AddrPort]uint64{}
 	for address, server := range stats[key].Destinations {
@@ -35,13 +35,13 @@ func (b *Balancer) Connections(ctx context.Context, name string) (map[netip.Addr
 func (b *Balancer) Scheduled(ctx context.Context, services map[string]spec.VirtualServer) (map[string]uint64, error) {
 	var keys []ipvs.ServiceKey
 	for _, v := range services {
-		keys = append(keys, serviceKey(v))
+		keys = append(keys, KeyOf(v))
 	}
 
 	stats, err := b.kernel.ReadTraffic(ctx, keys...)
 	counts := map[string]uint64{}
 	for name, v := range services {
-		if service, exists := stats[serviceKey(v)]; exists {
+		if service, exists := stats[KeyOf(v)]; exists {
 			counts[name] = service.Traffic.Total.Connections
 		}
 	}

@@ -50,7 +50,7 @@ func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spe
 		}
 
 		v, served := desired.VirtualServers[key.VirtualServer]
-		destination, inTable := r.table[serviceKey(v)].Destinations[key.Address]
+		destination, inTable := r.table[KeyOf(v)].Destinations[key.Address]
 		if inTable && destination.Weight == 0 && drain.quiesced.IsZero() {
 			drain.quiesced = r.at
 		}
@@ -73,7 +73,7 @@ func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spe
 
 		case !drain.quiesced.IsZero():
 			// The count means nothing before the weight is 0, because new connections could still arrive.
-			connections := r.stats[serviceKey(v)].Destinations[key.Address].Connections
+			connections := r.stats[KeyOf(v)].Destinations[key.Address].Connections
 			lingered := connections.Inactive == 0 || r.at.Sub(drain.quiesced) >= drainLinger
 			drain.ended = connectionsLeft(v, connections) == 0 && lingered
 		}
@@ -105,7 +105,7 @@ func drainingServices(desired spec.Desired) []ipvs.ServiceKey {
 	var services []ipvs.ServiceKey
 	for name := range desired.Drains {
 		if v, served := desired.VirtualServers[name]; served && len(desired.Removing(name)) > 0 {
-			services = append(services, serviceKey(v))
+			services = append(services, KeyOf(v))
 		}
 	}
 
@@ -145,7 +145,7 @@ func (b *Balancer) endDrains(desired spec.Desired, table ipvs.Table) error {
 	ended := map[spec.ServerKey]spec.Drain{}
 	for key, drain := range b.observed.states.drains.All() {
 		v := desired.VirtualServers[key.VirtualServer]
-		if _, inTable := table[serviceKey(v)].Destinations[key.Address]; drain.ended && !inTable {
+		if _, inTable := table[KeyOf(v)].Destinations[key.Address]; drain.ended && !inTable {
 			ended[key], _ = desired.Drains.Get(key)
 		}
 	}

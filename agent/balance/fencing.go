@@ -18,8 +18,12 @@ func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, names map[ipvs.S
 	}
 
 	ops, final := b.splitFinalRemovals(ops, names)
+	if slices.ContainsFunc(ops, isRemoval) {
+		b.observer.Removing(ops, b.expiresConnections())
+	}
 	writes, err = b.kernel.Apply(ctx, ops)
 	if len(final) > 0 {
+		b.observer.Removing(final, true)
 		b.expiring(func() {
 			finalWrites, finalErr := b.kernel.Apply(ctx, final)
 			writes += finalWrites
@@ -28,6 +32,10 @@ func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, names map[ipvs.S
 	}
 
 	return writes, err
+}
+
+func isRemoval(op ipvs.Op) bool {
+	return op.Action == ipvs.DeleteDestination || op.Action == ipvs.DeleteService
 }
 
 // splitFinalRemovals separates the removals of servers that are no longer configured. The kernel would keep their

@@ -217,7 +217,7 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 			continue
 		}
 
-		key := serviceKey(v)
+		key := KeyOf(v)
 		_, inTable := actual[key]
 		_, exists := desired.VRRPInstances[v.Follow]
 		active, known := roles[v.Follow]
@@ -240,7 +240,7 @@ func standingBy(desired spec.Desired, roles map[string]bool, actual ipvs.Table) 
 func (s standby) addBarred(desired spec.Desired, barred func(name string) string) {
 	for name := range desired.VirtualServers {
 		if reason := barred(name); reason != "" {
-			s[serviceKey(desired.VirtualServers[name])] = reason
+			s[KeyOf(desired.VirtualServers[name])] = reason
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (s *observation) part(of scope, desired spec.Desired) observation {
 			p.services = append(p.services, key)
 		}
 		if wanted, ok := desired.VirtualServers[name]; ok {
-			p.services = append(p.services, serviceKey(wanted))
+			p.services = append(p.services, KeyOf(wanted))
 		}
 	}
 	slices.SortFunc(p.services, ipvs.ServiceKey.Compare)
@@ -144,7 +144,7 @@ func (s observation) withDesired(desired spec.Desired, states states, table ipvs
 	s.names = make(map[ipvs.ServiceKey]string, len(desired.VirtualServers))
 	s.keys = make(map[string]ipvs.ServiceKey, len(desired.VirtualServers))
 	for name, v := range desired.VirtualServers {
-		key := serviceKey(v)
+		key := KeyOf(v)
 		s.names[key], s.keys[name] = name, key
 	}
 	return s

@@ -117,6 +117,7 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	// Publish the observation and the events.
 	seen.degraded = failures(err)
 	seen.leftovers = b.leftovers(seen)
+	b.observer.Observed(services, seen.table)
 	b.setObserved(seen)
 	b.watch.Passed(func(d spec.Drift) bool { return r.changed.has(d.Name) }, seen.drift(), seen.repaired)
 	b.publishStates(r.changed, part, seen)
@@ -261,7 +262,7 @@ func (b *Balancer) readTable(ctx context.Context, last ipvs.Table) (ipvs.Table, 
 	}
 	if desired := b.latestDesired(); desired != nil {
 		for _, v := range desired.VirtualServers {
-			expected[serviceKey(v)] = true
+			expected[KeyOf(v)] = true
 		}
 	}
 

@@ -57,7 +57,7 @@ func (p *places) update(d spec.Desired) (err error) {
 	p.zero = nil
 	for name, v := range d.VirtualServers {
 		if placement(v) != nil {
-			p.add(serviceKey(v), d.RealServers[name], d.Drains[name], before[serviceKey(v)])
+			p.add(KeyOf(v), d.RealServers[name], d.Drains[name], before[KeyOf(v)])
 		}
 	}
 	zero := p.zero

@@ -34,7 +34,7 @@ func TestServerOfWeightZeroKeepsItsPlaceAcrossAReboot(t *testing.T) {
 		}
 		table := Compute(d, states{servers: spec.Servers[serverState]{"web": {first: {health: spec.Healthy}}}})
 		p.fill(table)
-		return table[serviceKey(v)].Placement.Weights[first]
+		return table[KeyOf(v)].Placement.Weights[first]
 	}
 	disk := &placesInMemory{}
 	running := &places{disk: disk}

@@ -39,7 +39,7 @@ func (b *Balancer) reweighted(
 			continue
 		}
 
-		actual := table[serviceKey(v)].Destinations[address]
+		actual := table[KeyOf(v)].Destinations[address]
 		weight := b.scriptWeight(spec.ServerKey{VirtualServer: name, Address: address}, server.Weight, actual)
 		if weight == server.Weight {
 			continue

@@ -16,6 +16,7 @@ func Standalone(k Kernel, checks Checks, ledger Ledger, log *slog.Logger) Config
 		Adoptions: unstored[ipvs.ServiceKey]{},
 		Places:    unstored[Place]{},
 		Drains:    unstoredDrains{},
+		Observer:  unobserved{},
 
 		Weights:         func(spec.ServerKey) (int, bool) { return 0, false },
 		Full:            func(spec.ServerKey) bool { return false },
@@ -39,3 +40,8 @@ func (unstored[T]) Set(...T) error        { return nil }
 type unstoredDrains struct{}
 
 func (unstoredDrains) End(map[spec.ServerKey]spec.Drain) error { return nil }
+
+type unobserved struct{}
+
+func (unobserved) Removing([]ipvs.Op, bool)               {}
+func (unobserved) Observed([]ipvs.ServiceKey, ipvs.Table) {}

@@ -81,7 +81,7 @@ func (s states) next(desired spec.Desired, health func(spec.ServerKey) spec.Heal
 	for name, v := range desired.VirtualServers {
 		was, known := s.services[name]
 		if !known {
-			was = poolInTable(v, desired.RealServers[name], r.table[serviceKey(v)])
+			was = poolInTable(v, desired.RealServers[name], r.table[KeyOf(v)])
 		}
 		next.services[name] = was.next(&v, counts[name])
 		next.joinForced(name, desired.RealServers[name])
@@ -116,7 +116,7 @@ func (s states) nextOf(
 	previous := s.servers[name]
 	previousStarts := s.slowStarts[name]
 	pool, serviceKnown := s.services[name]
-	service, inTable := r.table[serviceKey(v)]
+	service, inTable := r.table[KeyOf(v)]
 
 	history := serviceHistory{actual: service, inherited: inTable && !serviceKnown, working: pool.anyPasses}
 	if !serviceKnown {

@@ -232,7 +232,7 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 			AdditionalPorts:    v.AdditionalPorts,
 			SourceAddress:      v.SourceAddress(),
 			AllowedNetworks:    len(v.Clients.Networks()),
-			Traffic:            traffic(seen.stats[serviceKey(v)].Traffic),
+			Traffic:            traffic(seen.stats[KeyOf(v)].Traffic),
 			RealServers:        make(map[string]spec.RealServerStatus, len(desired.RealServers[name])),
 		}
 
@@ -254,7 +254,7 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 				server = statusOf(address, *d.Server)
 			}
 			server.Drain = d.State()
-			server.ConnectionsLeft = connectionsLeft(v, seen.stats[serviceKey(v)].Destinations[address].Connections)
+			server.ConnectionsLeft = connectionsLeft(v, seen.stats[KeyOf(v)].Destinations[address].Connections)
 			service.RealServers[address.String()] = server
 		}
 
@@ -267,8 +267,8 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 func serviceState(name string, v spec.VirtualServer, seen observation) spec.VirtualServerState {
 	pool := seen.states.services[name]
 	state := spec.VirtualServerState{State: spec.ServiceDown, FailingOpen: pool.failingOpen(), BackupsActive: pool.backupsActive}
-	service, exists := seen.table[serviceKey(v)]
-	state.Standby = seen.standby[serviceKey(v)]
+	service, exists := seen.table[KeyOf(v)]
+	state.Standby = seen.standby[KeyOf(v)]
 
 	// A service on standby is absent from the table on purpose.
 	applied := exists || state.Standby != ""
@@ -304,7 +304,7 @@ func fallbackWarnings(s spec.VirtualServerState) (all spec.Warnings) {
 
 // serverStatuses returns a function that reports the servers of one service, so that the service is looked up only once.
 func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *observation) func(netip.AddrPort, spec.RealServer) spec.RealServerStatus {
-	key := serviceKey(v)
+	key := KeyOf(v)
 	destinations := seen.table[key].Destinations
 	counters := seen.stats[key].Destinations
 	pool := seen.states.services[name]

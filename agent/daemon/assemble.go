@@ -67,11 +67,12 @@ func assemble(s *system.System, intercept ...func(*httpapi.Config)) parts {
 	a.assembleTenure()
 	a.assembleManualFailovers()
 	a.assembleWitness()
+	a.assemblePartners()
+	a.assembleConnectionSync()
 	a.assembleBalancing()
 	a.assembleVRRP()
 	a.assembleKernelSettings()
 	a.assembleAnycast()
-	a.assembleConnectionSync()
 
 	s.Hooks = hook.New(hook.Config{
 		Director: s.Config.Name,
@@ -148,9 +149,10 @@ func (a *assembler) assembleBalancing() {
 		Expiring:        s.Expiring,
 		Barred:          func(name string) string { return s.Rules.Unfiltered(name) },
 
-		Checks:  s.Checker,
-		Weights: s.Checker.Weight,
-		Full:    s.Checker.Full,
+		Observer: s.Learner,
+		Checks:   s.Checker,
+		Weights:  s.Checker.Weight,
+		Full:     s.Checker.Full,
 
 		Drains:    drains{s.Store},
 		Ledger:    store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices),
@@ -224,6 +226,8 @@ func (a *assembler) assembleKernelSettings() {
 	settings := settingsConfig(s, h.Settings)
 	settings.Followers = s.Followers
 	settings.Publish = s.Publish
+	settings.DerivedSync = s.Learner.NeedsDaemons
+	settings.DerivedSyncChanged = s.Waker(system.SyncDaemonsChanged)
 	s.Settings = ipvssettings.New(settings)
 
 	s.Rules = ruleset.New(ruleset.Config{

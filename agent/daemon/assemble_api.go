@@ -50,6 +50,7 @@ func (a *assembler) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Review:         s.Waker(system.ReviewRequested),
 		ReadPriorities: s.Priorities.Read,
 		Election:       a.sharedElection(),
+		ConnectionSync: s.Learner.Stream,
 		Routers:        planned.NewRouters(s),
 		Unfence:        s.Lineage.Lift,
 		Anycast:        planned.NewAnycast(s),

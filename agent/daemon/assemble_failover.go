@@ -30,13 +30,12 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// assembleFailover constructs the components around the VRRP election, in the order in which they take part in a move. Three
+// assembleFailover constructs the components around the VRRP election, in the order in which they take part in a move. Some
 // more are at the end of this file. They are constructed earlier, because the data plane needs them.
 func (a *assembler) assembleFailover() {
 	s := a.sys
 
 	// These collect the facts.
-	a.assemblePartners()
 	s.Gateways = a.newDefaultRouteTracker()
 	s.Reach = a.newReach()
 	s.Strangers = a.newStrangerWatcher()
@@ -380,7 +379,9 @@ func (a *assembler) assembleConnectionSync() {
 	s, h := a.sys, a.sys.Host
 
 	s.Learner = connsync.New(connsync.Config{
-		Open:      h.OpenSync,
+		Host:      h.Sync,
+		Partners:  s.Partners,
+		Obstacle:  func() string { return s.Settings.DerivedDaemons().Obstacle },
 		Table:     func(yield func(conntable.Entry) bool) { h.Connections()(yield) },
 		Conntrack: a.translations,
 		Remote:    s.RemoteServices,

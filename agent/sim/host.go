@@ -137,6 +137,4 @@ func (h *host) Settings() agenthost.Settings {
 
 func (*host) RouteProblem(netip.Addr, bool) link.RouteProblem { return link.RouteProblem{} }
 
-func (h *host) OpenSync(iface string, group netip.AddrPort) (connsync.Network, error) {
-	return h.kernel.connections.Open(iface, group)
-}
+func (h *host) Sync() connsync.Host { return h.kernel.connections }

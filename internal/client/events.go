@@ -51,31 +51,13 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 	const op = "follow the events"
 	target := c.base.JoinPath("v1", "events")
 	target.RawQuery = url.Values{"since": {strconv.FormatUint(since, 10)}}.Encode()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
+	body, err := c.openStream(ctx, op, target, "text/event-stream")
 	if err != nil {
-		return c.unreachable(op, err)
+		return err
 	}
-	request.Header.Set("Accept", "text/event-stream, application/problem+json")
-	c.setIdentityHeaders(request.Header)
+	defer func() { _ = body.Close() }() // the rest is not needed
 
-	resp, err := c.http.HTTPClient.Do(request)
-	if err != nil {
-		return c.unreachable(op, cause(ctx, err))
-	}
-	defer func() { _ = resp.Body.Close() }() // the rest is not needed
-
-	if resp.StatusCode != http.StatusOK {
-		text, err := io.ReadAll(io.LimitReader(resp.Body, maxEvent))
-		if err != nil {
-			return c.unreachable(op, cause(ctx, err))
-		}
-		return c.responseError(op, resp, text)
-	}
-	if media := resp.Header.Get("Content-Type"); !strings.HasPrefix(media, "text/event-stream") {
-		return c.unexpectedResponse(op, resp.StatusCode, errors.New("it is "+media+", not an event stream"))
-	}
-
-	lines := bufio.NewScanner(resp.Body)
+	lines := bufio.NewScanner(body)
 	lines.Buffer(nil, maxEvent)
 	for lines.Scan() {
 		alive()
@@ -88,7 +70,7 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 
 		var e spec.Event
 		if err := spec.DecodeAnswer(bytes.NewReader(data), &e); err != nil {
-			return c.unexpectedResponse(op, resp.StatusCode, err)
+			return c.unexpectedResponse(op, http.StatusOK, err)
 		}
 		if !yield(e) {
 			return nil
@@ -98,6 +80,36 @@ func (c *Client) readEvents(ctx context.Context, since uint64, alive func(), yie
 		return c.unreachable(op, cause(ctx, err))
 	}
 	return nil
+}
+
+// openStream returns the body of a response that has no end. It has no timeout and no retries.
+func (c *Client) openStream(ctx context.Context, op string, target *url.URL, media string) (io.ReadCloser, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
+	if err != nil {
+		return nil, c.unreachable(op, err)
+	}
+	request.Header.Set("Accept", media+", application/problem+json")
+	c.setIdentityHeaders(request.Header)
+
+	resp, err := c.http.HTTPClient.Do(request)
+	if err != nil {
+		return nil, c.unreachable(op, cause(ctx, err))
+	}
+
+	got := resp.Header.Get("Content-Type")
+	if resp.StatusCode == http.StatusOK && strings.HasPrefix(got, media) {
+		return resp.Body, nil
+	}
+	defer func() { _ = resp.Body.Close() }() // the rest is not needed
+
+	if resp.StatusCode == http.StatusOK {
+		return nil, c.unexpectedResponse(op, resp.StatusCode, errors.New("it is "+got+", not "+media))
+	}
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxEvent))
+	if err != nil {
+		return nil, c.unreachable(op, cause(ctx, err))
+	}
+	return nil, c.responseError(op, resp, text)
 }
 
 // cause returns the cause of a canceled context, and otherwise err.

@@ -103,10 +103,11 @@ func unmetBasics(d spec.Desired, instance string) (all []Requirement) {
 		return []Requirement{trackerRequirement()}
 	}
 
-	var tracksFlows, hasConnections bool
+	var tracksFlows, hasUnsyncedConnections bool
+	derivesSync := d.DerivesSync()
 	for _, service := range balancedOn(d, instance) {
 		tracksFlows = tracksFlows || !service.OnePacket
-		hasConnections = hasConnections || service.Protocol != spec.UDP
+		hasUnsyncedConnections = hasUnsyncedConnections || service.Protocol != spec.UDP && !derivesSync(service)
 	}
 
 	var settings spec.IPVSSettings
@@ -114,7 +115,7 @@ func unmetBasics(d spec.Desired, instance string) (all []Requirement) {
 		settings = *d.IPVSSettings
 	}
 
-	if v := d.VRRPInstances[instance]; hasConnections && settings.ConnectionSync == nil {
+	if v := d.VRRPInstances[instance]; hasUnsyncedConnections && settings.ConnectionSync == nil {
 		all = append(all, Requirement{
 			Code:     spec.WarningNoConnectionSync,
 			Risk:     "open connections break at a failover",

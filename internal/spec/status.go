@@ -52,8 +52,9 @@ type Snapshot struct {
 	JustWritten   []Subject         `json:"just_written,omitempty" doc:"VRRP instances and anycast addresses that changed in the last 30 s, so that other directors may still differ"`
 	DefaultRoutes DefaultRoutes     `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`
 
-	RevertedDrift     RevertedDrifts `json:"reverted_drift,omitzero" doc:"changes by other programs that the agent has undone in about the last day; a restart forgets them"`
-	UnmanagedServices []string       `json:"unmanaged_services,omitempty" doc:"as ipvs.unmanaged_services in the status"`
+	DerivedSync       *DerivedSyncState `json:"derived_sync,omitzero" doc:"connection sync over the API; omitted if no virtual server needs it"`
+	RevertedDrift     RevertedDrifts    `json:"reverted_drift,omitzero" doc:"changes by other programs that the agent has undone in about the last day; a restart forgets them"`
+	UnmanagedServices []string          `json:"unmanaged_services,omitempty" doc:"as ipvs.unmanaged_services in the status"`
 
 	// Limited is set by the client if its token is limited to some real servers.
 	Limited bool `json:"-"`
@@ -97,9 +98,10 @@ type Status struct {
 	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that have had a notification since the agent started, by kind, object and name: vrrp_instance/web/pager"`
 	Drift []Drift               `json:"drift"`
 
-	DefaultRoutes DefaultRoutes  `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`
-	MissedChanges []MissedChange `json:"missed_changes,omitempty" doc:"Terraform writes that other directors have missed"`
-	RevertedDrift RevertedDrifts `json:"reverted_drift,omitzero" doc:"changes by other programs that the agent has undone in about the last day; a restart forgets them"`
+	DefaultRoutes DefaultRoutes     `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`
+	MissedChanges []MissedChange    `json:"missed_changes,omitempty" doc:"Terraform writes that other directors have missed"`
+	DerivedSync   *DerivedSyncState `json:"derived_sync,omitzero" doc:"connection sync over the API; omitted if no virtual server needs it"`
+	RevertedDrift RevertedDrifts    `json:"reverted_drift,omitzero" doc:"changes by other programs that the agent has undone in about the last day; a restart forgets them"`
 }
 
 // UnrepairedDrift returns the drift that still exists.

@@ -79,6 +79,7 @@ type VirtualServer struct {
 	FailOpen         *FailOpen        `json:"fail_open,omitzero" required:"false" doc:"keeps sending traffic to failing servers while too few pass their health checks; default: off"`
 	SorryServer      *SorryServer     `json:"sorry_server,omitzero" required:"false" doc:"replaces the real servers while the quorum is lost; without it, they are left unchanged"`
 	Follow           string           `json:"follow,omitempty" doc:"VRRP instance: the service is in the kernel's table only while this director is active in it; if omitted, always"`
+	Recommended      bool             `json:"recommended,omitzero" required:"false" doc:"the director derives the safe value of what is omitted: on a VRRP instance, it syncs the connections with the other directors"`
 	Notify           map[string]Hook  `json:"notify,omitempty" doc:"hooks that are notified of each state change of the virtual server and its real servers, keyed by a name that you choose"`
 }
 

@@ -21,6 +21,8 @@ const (
 	WarningBGPPeerRetained      WarningCode = "bgp_peer_retained"
 	WarningSyncBlocked          WarningCode = "sync_blocked"
 	WarningSyncBehind           WarningCode = "sync_behind"
+	WarningSyncUnavailable      WarningCode = "sync_unavailable"
+	WarningSyncImpaired         WarningCode = "sync_impaired"
 	WarningSyncIncomplete       WarningCode = "sync_incomplete"
 	WarningStale                WarningCode = "stale"
 	WarningVIPShared            WarningCode = "vip_shared"

@@ -69,6 +69,7 @@ var warningKinds = map[WarningCode]warningKind{
 	WarningLinkDown:           {Notice, Inspect("", "ip link")},
 	WarningAddressMissing:     {Notice, Inspect("", "ip address")},
 	WarningServersUnreachable: inLog(Notice, ""),
+	WarningSyncUnavailable:    inLog(Notice, ""),
 
 	WarningAdvertsBlocked:       inDoctor(Risk, allowVRRP),
 	WarningFirewallDrops:        inDoctor(Risk, "allow that traffic in the director's firewall"),
@@ -99,7 +100,7 @@ var plainWarnings = map[warningKind][]WarningCode{
 		WarningDrainInterrupted, WarningNetworkFlapping, WarningCheckFlapping, WarningRestartTooSlow, WarningLineageUnreadable,
 		WarningDCSUnreachable, WarningPrimaryCannotWrite, WarningServerCertificateExpires, WarningCheckCertificateExpires,
 		WarningDiscoveryStale, WarningDiscoveryRejected, WarningDiscoveryHeld, WarningIntervalTooShort, WarningUnconfirmed,
-		WarningServerInMaintenance, WarningVersionMismatch,
+		WarningServerInMaintenance, WarningVersionMismatch, WarningSyncImpaired,
 	},
 	ofConfiguration: {
 		WarningSecretRemoved, WarningSecretDiffers, WarningUnicastPeerRouted, WarningPrefixTooShort, WarningVIPOffSubnet,

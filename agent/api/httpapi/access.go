@@ -34,13 +34,14 @@ func isHealthProbe(r *http.Request) bool {
 }
 
 // IsServedWhileStopping reports whether a stopping agent still serves a request. Partners that receive no adverts follow the
-// holder through reads of the election, so those must work without interruption until VRRP has resigned.
+// holder through reads of the election, so those must work without interruption until VRRP has resigned. So must connection
+// sync, which reports the last connections.
 //
 // A snapshot that is read for a report is served too, because the holder serves clients while it hands its connections over. Other
 // readers would decide by it, and must not count on a director that is about to leave.
 func IsServedWhileStopping(r *http.Request) bool {
 	isReport := r.URL.Path == snapshotPath && r.Header.Get("For-Report") == "true"
-	return r.URL.Path == electionPath || isReport
+	return r.URL.Path == electionPath || r.URL.Path == connectionSyncPath || isReport
 }
 
 // routePolicy defines which scope each route requires.

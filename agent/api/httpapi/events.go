@@ -131,9 +131,7 @@ func (s *stream) run(r *http.Request, events Events) {
 	ctx, done := httpserver.UntilShutdown(r.Context())
 	defer done()
 
-	s.w.Header().Set("Content-Type", eventStream)
-	s.w.Header().Set("Cache-Control", "no-store")
-	s.w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers events
+	setStreamHeaders(s.w, eventStream)
 	if r.Method == http.MethodHead {
 		return
 	}
@@ -200,13 +198,24 @@ func (s *stream) flush() error {
 		return nil
 	}
 
-	_ = s.control.SetWriteDeadline(time.Now().Add(sendTimeout)) // fails for a writer without deadlines, as in tests
-	if _, err := s.w.Write(s.text.Bytes()); err != nil {
+	defer s.text.Reset()
+	return sendNow(s.w, s.control, s.text.Bytes())
+}
+
+func setStreamHeaders(w http.ResponseWriter, media string) {
+	w.Header().Set("Content-Type", media)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
+}
+
+// sendNow writes a part of a stream within sendTimeout.
+func sendNow(w http.ResponseWriter, control *http.ResponseController, part []byte) error {
+	_ = control.SetWriteDeadline(time.Now().Add(sendTimeout)) // fails for a writer without deadlines, as in tests
+	if _, err := w.Write(part); err != nil {
 		return err
 	}
-	s.text.Reset()
 
-	err := s.control.Flush()
-	_ = s.control.SetWriteDeadline(time.Time{}) // HTTP/2 resets a stream at its deadline, even while idle
+	err := control.Flush()
+	_ = control.SetWriteDeadline(time.Time{}) // HTTP/2 resets a stream at its deadline, even while idle
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/witness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
@@ -51,6 +52,7 @@ func (f *fixture) config() Config {
 		Review:         func() {},
 		ReadPriorities: func(context.Context) {},
 		Election:       func(context.Context, bool) (spec.Election, error) { return spec.Election{}, nil },
+		ConnectionSync: func() (*connsync.Stream, error) { return nil, connsync.ErrNotOffered },
 		Neighbors:      func(context.Context) (spec.Neighborhood, error) { return spec.Neighborhood{}, nil },
 		Routers:        noRouters{},
 		Unfence:        func(string) []string { return nil },

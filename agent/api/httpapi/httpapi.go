@@ -26,6 +26,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
+	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/snapshot"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -110,6 +111,8 @@ type Config struct {
 	ReadPriorities func(context.Context)
 	// Election returns this director's part in the VRRP elections. With prompt, it also reads the partners.
 	Election func(ctx context.Context, prompt bool) (spec.Election, error)
+	// ConnectionSync opens the stream of derived connection sync.
+	ConnectionSync func() (*connsync.Stream, error)
 	// Neighbors probes this director's routers.
 	Neighbors func(context.Context) (spec.Neighborhood, error)
 	// Routers controls the VRRP instances.
@@ -215,6 +218,7 @@ func register(h huma.API, a *api) {
 	registerRevocations(h, c.Revocations)
 	registerReview(h, c.Review, c.ReadPriorities)
 	registerElection(h, c.Election)
+	registerConnectionSync(h, a, c.ConnectionSync)
 	registerNeighbors(h, c.Neighbors)
 	registerWitness(h, c.Witness)
 }

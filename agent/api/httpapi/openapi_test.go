@@ -31,7 +31,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"DELETE /v1/vrrp-instances/{name}", "DELETE /v1/vrrp-instances/{name}/failover",
 		"GET /livez", "GET /metrics", "GET /readyz", "GET /servedz", "GET /v1/accepted-tokens", "GET /v1/anycast-addresses",
 		"GET /v1/anycast-addresses/{name}", "GET /v1/backup", "GET /v1/bgp-peers", "GET /v1/bgp-peers/{name}", "GET /v1/check-scripts",
-		"GET /v1/check-scripts/{name}", "GET /v1/cluster", "GET /v1/connections", "GET /v1/election", "GET /v1/events", "GET /v1/history",
+		"GET /v1/check-scripts/{name}", "GET /v1/cluster", "GET /v1/connection-sync", "GET /v1/connections", "GET /v1/election", "GET /v1/events", "GET /v1/history",
 		"GET /v1/ipvs-settings", "GET /v1/ipvs-table", "GET /v1/missed-changes", "GET /v1/neighbors", "GET /v1/openapi.json",
 		"GET /v1/plan-notes", "GET /v1/review", "GET /v1/revocations", "GET /v1/serving",
 		"GET /v1/snapshot", "GET /v1/status", "GET /v1/vip-moves",

@@ -21,6 +21,10 @@ const (
 type settings struct {
 	numbers numbers
 	daemons daemons
+	// derived has the daemons of derived sync, which daemons omits. Only actual settings have it.
+	derived daemons
+	// tunedForDerivedSync means that desired settings have the sysctls of those daemons.
+	tunedForDerivedSync bool
 	// noIPVS is why a host has only the host-wide sysctls.
 	noIPVS error
 	// forbidden has the sysctls that are not configured and may not be read. Their values are 0.

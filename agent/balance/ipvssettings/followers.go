@@ -31,6 +31,8 @@ type needs struct {
 	followers Followers
 	anycast   bool
 	sourceNAT bool
+	// derivedSync asks for the daemons on the loopback interface, and syncTuning for their sysctls.
+	derivedSync, syncTuning bool
 }
 
 // implied returns the sysctls that other configuration requires. It omits those that are configured explicitly, and those
@@ -50,9 +52,9 @@ func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 		n[sysctlConntrack] = 1
 	}
 
-	if hasSync(v) {
+	if hasSync(v) || needed.syncTuning {
 		refresh := defaultRefresh
-		if v.ConnectionSync.Refresh != nil {
+		if hasSync(v) && v.ConnectionSync.Refresh != nil {
 			refresh = v.ConnectionSync.Refresh.Std()
 		}
 		n[sysctlSyncRefresh] = int(refresh / time.Second)

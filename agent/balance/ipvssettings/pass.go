@@ -62,7 +62,7 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 
 // currentNeeds returns what the virtual servers require of the settings now.
 func (r *Reconciler) currentNeeds() needs {
-	return needs{followers: r.Followers(), anycast: r.Anycast(), sourceNAT: r.SourceNAT()}
+	return needs{followers: r.Followers(), anycast: r.Anycast(), sourceNAT: r.SourceNAT(), derivedSync: r.DerivedSync()}
 }
 
 // converge reads, decides, writes and reads back.
@@ -82,10 +82,19 @@ func (r *Reconciler) converge(
 		r.forgetModule()
 	}
 
+	// Derived sync comes first, because a configured one needs its daemons.
+	derivesSync := actual.derived != daemons{}
+	if e != ownSysctls {
+		derivesSync = r.convergeDerived(ctx, needed.derivedSync && !hasSync(v), actual)
+	}
+	needed.syncTuning = derivesSync && !hasSync(v) && r.mayTuneSync(actual.numbers)
+	obstacle := obstacleToDerived(actual)
+
 	// Compute the desired state.
 	configured := requested(v)
 	maps.Copy(configured, implied(v, needed, actual.numbers))
 	desired := desiredSettings(v, originals, r.restorable(ctx, originals, actual.numbers, configured), role, configured, actual)
+	desired.tunedForDerivedSync = needed.syncTuning
 	if e == ownSysctls {
 		desired.daemons = actual.daemons
 	}
@@ -133,6 +142,11 @@ func (r *Reconciler) converge(
 		originals.forgetRestored(r.Ledger, otherBoots, actual, configured, sync),
 	))
 	r.observe(actual, desired, failure)
+
+	// This pass may have removed a configured sync, which was in the way.
+	if needed.derivedSync && obstacle != "" && obstacleToDerived(actual) == "" {
+		r.Trigger()
+	}
 	return failure
 }
 
@@ -153,11 +167,12 @@ func appliedByPredecessor(v *spec.IPVSSettings, actual, desired settings) *setti
 func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, error) {
 	// This comes first because it loads the module that has the sysctls.
 	kernel, err := r.IPVS.Settings(ctx)
-	actual := settings{daemons: daemons{kernel.Master, kernel.Backup}, numbers: numbers{
+	actual := settings{numbers: numbers{
 		timeoutTCP:    int(kernel.Timeouts.TCP / time.Second),
 		timeoutTCPFin: int(kernel.Timeouts.TCPFin / time.Second),
 		timeoutUDP:    int(kernel.Timeouts.UDP / time.Second),
 	}}
+	actual.derived, actual.daemons = splitDaemons(kernel)
 	switch {
 	case ipvs.Unusable(err) && !needsIPVS(v):
 		actual = settings{numbers: numbers{}, noIPVS: err}

@@ -41,6 +41,10 @@ type Config struct {
 	Anycast func() bool
 	// SourceNAT reports whether a virtual server has source NAT.
 	SourceNAT func() bool
+	// DerivedSync reports whether derived connection sync needs its daemons. DerivedSyncChanged is called when DerivedDaemons has a
+	// new result, and must not wait for a pass.
+	DerivedSync        func() bool
+	DerivedSyncChanged func()
 	// SharesIPVS reports whether another program has IPVS services.
 	SharesIPVS func(context.Context) bool
 	Ledger     Ledger
@@ -65,6 +69,9 @@ func Standalone(kernel IPVS, machine Machine, roles Roles, ledger Ledger, log *s
 		SourceNAT:  func() bool { return false },
 		SharesIPVS: func(context.Context) bool { return false },
 		Publish:    func(...spec.Event) {},
+
+		DerivedSync:        func() bool { return false },
+		DerivedSyncChanged: func() {},
 	}
 }
 
@@ -105,6 +112,7 @@ type Reconciler struct {
 	// releasing restores all original values, even those that virtual servers need changed.
 	releasing bool
 	observed  observation
+	derived   DerivedDaemons
 	// learned is when the backup daemon will have received all connections that carry traffic.
 	learned time.Time
 }

@@ -246,8 +246,7 @@ func (a *Admitter) stepsDown(w trial.Write, before spec.VRRPInstance) bool {
 		return w.Cascade
 	}
 
-	// Without IPVS settings, there is no connection sync to wait for.
-	if a.Store.Desired().IPVSSettings == nil {
+	if maySync := a.Store.Desired().IPVSSettings != nil || a.Learner.State().Derived; !maySync {
 		return false
 	}
 

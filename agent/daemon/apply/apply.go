@@ -65,7 +65,7 @@ type runningState struct {
 }
 
 func (a *Applier) publish(d spec.Desired) {
-	a.running.Store(&runningState{d, sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(d) })})
+	a.running.Store(&runningState{d, sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(connsync.SyncedPart(d)) })})
 }
 
 // Running returns the state that the components implement.

@@ -79,6 +79,7 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 		err = a.setServices(d, done.services.list()...)
 	}
 	if instances := done.instances.list(); len(instances) > 0 {
+		a.setSyncedServices(d)
 		a.sys.Checker.SetInstances(d)
 		done.followers = a.sys.Balancer.SetInstances(d, instances...)
 		a.noteFollowers()
@@ -125,12 +126,32 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 		}
 		s.Learner.Set(sync)
 	}
+	a.setSyncedServices(d, changed...)
 
 	s.Checker.Set(a.draining.addTo(d), changed...)
 	s.Balancer.SetDesired(d, changed...)
 	s.Announcer.Set(d)
 	a.noteFollowers()
 	return err
+}
+
+// setSyncedServices passes on what decides about derived connection sync.
+func (a *Applier) setSyncedServices(d spec.Desired, changed ...string) {
+	s := a.sys
+	if !s.Host.Forwards {
+		return
+	}
+
+	needed := s.Learner.NeedsDaemons()
+	s.Learner.SetServices(d, changed...)
+
+	switch needs := s.Learner.NeedsDaemons(); {
+	case needed && !needs:
+		// They have to stop before the balancer runs, because the kernel rejects a server of another family beside them.
+		_ = s.Settings.Resync(context.Background()) // it logs its failures
+	case needs && !needed:
+		s.Wake(system.SyncNeedChanged)
+	}
 }
 
 // setInstances passes on some or all VRRP instances, and then the settings, which follow their roles and names.

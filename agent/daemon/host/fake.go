@@ -60,6 +60,7 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		Facts:            func() (spec.Facts, error) { return spec.Facts{}, nil },
 		Close:            func() error { return nil },
 		NewSpeaker:       func(func()) bgp.Speaker { return bgp.NewMemory() },
+		Sync:             connsync.Sockets{}, // never opened without Forwards
 		Keepalived:       migration.NoKeepalived(),
 
 		DefaultRoutes:       func([]netip.Addr, spec.DefaultRoutes) (spec.DefaultRoutes, error) { return nil, errors.ErrUnsupported },
@@ -118,7 +119,7 @@ type Simulation interface {
 
 	Listen(address string) (net.Listener, error)
 	Dial(ctx context.Context, network, address string) (net.Conn, error)
-	OpenSync(iface string, group netip.AddrPort) (connsync.Network, error)
+	Sync() connsync.Host
 
 	Sources() discovery.Sources
 	Links(link.Ledger) (Links, error)
@@ -161,7 +162,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 
 	h.Listen = sim.Listen
 	h.Dial = sim.Dial
-	h.OpenSync = sim.OpenSync
+	h.Sync = sim.Sync()
 	h.Sources = sim.Sources()
 	h.SimulateFilters = sim.SetClientFilters
 	h.simulatedFirewall = sim.Firewall()

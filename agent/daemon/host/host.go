@@ -48,6 +48,7 @@ type Host struct {
 	Jitter   func() float64 // that of check.Config
 	Notifier hook.Notifier
 	Sources  discovery.Sources
+	Sync     connsync.Host
 
 	// Forwards is false if no packet passes through the host, and Netfilter if it has no nftables and no firewall.
 	Forwards, Netfilter bool
@@ -116,10 +117,9 @@ type Host struct {
 	// NewSpeaker returns a BGP speaker, which calls changed when a session changes.
 	NewSpeaker func(changed func()) bgp.Speaker
 
-	// Listen, Dial and OpenSync replace the real sockets unless they are nil.
-	Listen   func(address string) (net.Listener, error)
-	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
-	OpenSync func(iface string, group netip.AddrPort) (connsync.Network, error)
+	// Listen and Dial replace the real sockets unless they are nil.
+	Listen func(address string) (net.Listener, error)
+	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // Network inspects the host's addresses, routes and neighbors.

@@ -15,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/forwarding"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/onlink"
+	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/connreset"
@@ -82,6 +83,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 
 	h := &Host{
 		Network:   kernelNetwork{routes, interfaces, vips},
+		Sync:      connsync.Sockets{},
 		Forwards:  true,
 		Balances:  !balancing.inMemory,
 		Netfilter: true,

@@ -73,6 +73,7 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 		RevokedTokens: len(r.Listeners.Tokens().Revoked()),
 		Certificates:  listener.Certificates(r.Config),
 		Drift:         slices.Concat(drift, settingsDrift, r.Rules.Drift(), repairedLately(r.Events)),
+		DerivedSync:   r.derivedSync(),
 		RevertedDrift: r.Reverted.Recent(time.Now()),
 	}
 	status.BGPPeers, status.AnycastAddresses = r.Announcer.Status()

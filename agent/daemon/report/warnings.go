@@ -49,6 +49,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).ProgramWarnings},
 	{Operator, (*Reporter).anycastWarnings},
 	{Operator, (*Reporter).connectionSyncWarnings},
+	{Operator, (*Reporter).derivedSyncWarnings},
 	{Operator, (*Reporter).staleWarnings},
 	{Operator, (*Reporter).hookWarnings},
 	{Operator, (*Reporter).webhookCAWarnings},

@@ -20,7 +20,7 @@ func (s *System) PreparedForOthers() (reason string, again time.Duration) {
 
 	const learning = "this director is learning the open connections"
 	connections := s.Learner.State()
-	if connections.Learning {
+	if connections.Learning && !connections.Derived { // that covers no anycast address
 		return learning, connsync.Discovery / 5
 	}
 
@@ -35,7 +35,7 @@ func (s *System) PreparedForOthers() (reason string, again time.Duration) {
 func (s *System) PreparedToLearn(ctx context.Context) bool {
 	_, unchecked := s.Balancer.Awaited(nil)
 	settings, _ := s.Settings.Status(ctx)
-	syncDaemonRuns := settings.Backup != nil || settings.Master != nil
+	syncDaemonRuns := settings.Backup != nil || settings.Master != nil || s.Settings.DerivedDaemons().Running
 	return !unchecked && syncDaemonRuns
 }
 
@@ -46,5 +46,5 @@ func (s *System) RemoteServices() []netip.AddrPort {
 		return nil
 	}
 	d := s.Running()
-	return connsync.RemoteServices(d, d.OwnAddresses(interfaces))
+	return connsync.RemoteServices(connsync.SyncedPart(d), d.OwnAddresses(interfaces))
 }

@@ -21,11 +21,15 @@ func (s *System) SetRoles(active map[string]bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), FollowTimeout)
 	defer cancel()
 
+	s.Learner.SetRoles(active)
 	services := s.Balancer.SetRoles(active)
 	if s.Followers() != ipvssettings.NoFollowers {
 		s.Settings.SyncFollowers(ctx)
 	}
 	s.Balancer.SyncRoles(ctx, services...)
+	if len(services) > 0 {
+		s.Learner.AwaitRestored(ctx)
+	}
 }
 
 // Followers returns the state of the virtual servers that follow VRRP instances.

@@ -12,6 +12,8 @@ const (
 	ServicesApplied
 	InstancesApplied
 	FollowersChanged
+	SyncNeedChanged
+	SyncDaemonsChanged
 	SysctlRestored
 	Reloaded
 	PartnersChanged
@@ -54,15 +56,17 @@ const (
 // wakeups says what wakes what. No other code wakes a component, which the linter enforces.
 var wakeups = [causeCount][]sleeper{
 	// The configuration changes.
-	StateApplied:     {witnessRound},                                 // any object: the witness may have new endpoints
-	SettingsApplied:  {settings},                                     // all objects: anycast addresses need sysctls
-	ServicesApplied:  {relayEndpoints},                               // an instance may have gained a port to probe
-	InstancesApplied: {presenceChecks, tenureRecord, trackerRanking}, // the VIPs may differ, and a new yield_on has to end a current outage
-	FollowersChanged: {settings},                                     // backup_only depends on the services that follow an instance
-	SysctlRestored:   {settings},                                     // a concurrent apply may have set it
-	Reloaded:         {witnessRound, relayDoubt},                     // new credentials may let two holders without adverts read each other
-	PartnersChanged:  {relayDoubt, arbiter, witnessRound},
-	HandoverFailed:   {balancer}, // the new agent may have begun to change the table
+	StateApplied:       {witnessRound},                                    // any object: the witness may have new endpoints
+	SettingsApplied:    {settings},                                        // all objects: anycast addresses need sysctls
+	ServicesApplied:    {relayEndpoints},                                  // an instance may have gained a port to probe
+	InstancesApplied:   {presenceChecks, tenureRecord, trackerRanking},    // the VIPs may differ, and a new yield_on has to end a current outage
+	FollowersChanged:   {settings},                                        // backup_only depends on the services that follow an instance
+	SyncNeedChanged:    {settings},                                        // derived sync needs its daemons, or no longer does
+	SyncDaemonsChanged: {derivedSync, snapshotCache},                      // they have started, or have given way
+	SysctlRestored:     {settings},                                        // a concurrent apply may have set it
+	Reloaded:           {witnessRound, relayDoubt, settings, derivedSync}, // new credentials may let two holders without adverts read each other
+	PartnersChanged:    {relayDoubt, arbiter, witnessRound, settings, derivedSync},
+	HandoverFailed:     {balancer}, // the new agent may have begun to change the table
 
 	// Health changes.
 	ScriptChanged:         {engine, announcer},
@@ -75,8 +79,8 @@ var wakeups = [causeCount][]sleeper{
 
 	// VRRP and BGP change.
 	InstanceChanged:   {settings, presenceChecks, witnessRound, neighborRound},
-	InstanceElected:   {yielder, lineageReview}, // the VIPs may have come to the wrong director
-	PreemptionAwaited: {gate, neighborRound},
+	InstanceElected:   {yielder, lineageReview},           // the VIPs may have come to the wrong director
+	PreemptionAwaited: {gate, neighborRound, derivedSync}, // the link may just have returned
 	SuccessionChanged: {arbiter},
 	AdvertsInDoubt:    {relayDoubt, neighborRound},
 	SessionChanged:    {announcer},
@@ -88,7 +92,7 @@ var wakeups = [causeCount][]sleeper{
 	FenceChanged:       {engine, trackerRanking}, // follows StatusChanged, once the fenced sessions are reset
 	PathInDoubt:        {snapshotCache, tenureRecord, yielder},
 	ProbationChanged:   {snapshotCache, tenureRecord, gate},
-	ConnectionsChanged: {gate, announcer}, // a director that learns connections neither preempts nor announces
+	ConnectionsChanged: {snapshotCache, gate, announcer}, // a director that learns connections neither preempts nor announces
 
 	// An event is published.
 	ServiceEvent:   {yielder},
@@ -122,6 +126,7 @@ const (
 	yielderRecheck
 	trackerRanking
 	arbiter
+	derivedSync
 	relayDoubt
 	relayPrompt
 	relayEndpoints
@@ -176,6 +181,8 @@ func (s *System) wakeOne(which sleeper, services []string) {
 			s.Yielder.Trigger()
 			s.Gate.Trigger()
 		}
+	case derivedSync:
+		s.Learner.Trigger()
 	case arbiter:
 		s.Arbiter.Trigger()
 	case relayDoubt:

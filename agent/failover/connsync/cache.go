@@ -120,10 +120,9 @@ func (c *cache) replayOwn(keys map[key]struct{}, now time.Duration) (records []r
 
 // receivedKeys returns the received connections in a number of slots, and the slot to continue with.
 func (c *cache) receivedKeys(first uint32) (keys map[key]struct{}, next uint32) {
-	const slotsPerCall = 4096
 	keys = map[key]struct{}{}
 	for next = first; int64(next) < int64(len(c.slots)); next++ {
-		if next-first == slotsPerCall {
+		if next-first == slotsPerLock {
 			return keys, next
 		}
 		if s := c.slots[next]; s.received {

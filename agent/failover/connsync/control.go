@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Agents talk to each other on the group and port of the sync daemons, so that they need no other setting or firewall
+// Agents talk to each other on the channel of the sync records, so that they need no other setting or firewall
 // rule. The kernel ignores their messages, whose length field is 0:
 //
 //	0:u8 sync_id:u8 0:u16 "LVS1" kind:u8 from:u64 to:u64 first:u32 next:u32 count:u16 source_ports records
@@ -34,6 +34,8 @@ const (
 	translated
 	// portsMissing announces that the sender is overloaded, and has not sent all source ports. It is repeated with each hello.
 	portsMissing
+	// serversEnded announces that the sender has ended the connections of the servers in its records.
+	serversEnded
 )
 
 // endOfCache is the next slot after the last record.

@@ -21,6 +21,10 @@ func (s *sockets) Feed(ctx context.Context, messages [][]byte) error {
 	defer s.feeding.Store(false)
 
 	before, err := s.awaitDrained(ctx)
+	if len(messages) == 0 {
+		return err
+	}
+
 	for attempt := 0; err == nil && attempt < feedAttempts; attempt++ {
 		for _, m := range messages {
 			if err := s.sendFrom(s.feeder, m); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntrack"
 )
 
@@ -27,9 +28,18 @@ const (
 
 // seed fills the cache with the connections that the kernel had before this process listened.
 func (s *session) seed(ctx context.Context) {
-	servers := s.Servers()
+	s.readTable(ctx, func(conntable.Entry, record) {})
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.seeded = true
+}
+
+// readTable caches the kernel's connections that are missing, and calls added for each.
+func (s *session) readTable(ctx context.Context, added func(conntable.Entry, record)) {
+	servers, began := s.Servers(), time.Now()
 	for e := range s.Table {
-		if s.now() > seedTimeout || ctx.Err() != nil {
+		if time.Since(began) > seedTimeout || ctx.Err() != nil {
 			s.Log.Info("the connection table is too large to read; idle connections in the rest of it are known only to other directors")
 			break
 		}
@@ -46,13 +56,10 @@ func (s *session) seed(ctx context.Context) {
 		s.mu.Lock()
 		if r := recordOf(e, to); !s.cache.knows(r) {
 			s.cache.observe(r, Sent, s.now())
+			added(e, r)
 		}
 		s.mu.Unlock()
 	}
-
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.seeded = true
 }
 
 // learn fetches the connections of each peer that is due, until the context is done.

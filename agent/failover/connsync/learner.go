@@ -1,8 +1,9 @@
-// Package connsync gives a director the connections that were opened while it was away. The kernel's sync daemons report
-// a connection only when a packet passes, so they never deliver an idle one.
+// Package connsync lets connections survive a failover. The kernel's sync daemons report a connection only when a packet
+// passes, so they never deliver an idle one.
 //
 // Each agent caches the sync records of all open connections. One that starts, or has missed messages, copies a peer's
-// cache into its own kernel. docs/decisions/readiness.md has the design.
+// cache into its own kernel. The messages take one of two Networks: the kernel's multicast if connection sync is configured
+// (sockets.go), and otherwise the agents' API (relay.go). docs/decisions/connection-sync.md has the design.
 package connsync
 
 import (
@@ -28,10 +29,31 @@ const (
 	errorMemory = time.Minute
 )
 
-// Config is what a Learner needs. All fields but Open are required.
+// Host opens the Networks.
+type Host interface {
+	// OpenMulticast joins a sync group.
+	OpenMulticast(iface string, group netip.AddrPort, ttl int) (Network, error)
+	// OpenLoopback connects to ipvs.LoopbackDaemons: Listen gets the master's messages, and Send reaches the backup.
+	OpenLoopback() (Network, error)
+}
+
+// Sockets is the Host that the agent runs on.
+type Sockets struct{}
+
+// OpenMulticast implements Host.
+func (Sockets) OpenMulticast(iface string, address netip.AddrPort, ttl int) (Network, error) {
+	return openSockets(group{iface: iface, address: address.Addr(), port: int(address.Port()), ttl: ttl})
+}
+
+// OpenLoopback implements Host.
+func (Sockets) OpenLoopback() (Network, error) { return openLoopback() }
+
+// Config is what a Learner needs. All fields are required.
 type Config struct {
-	// Open joins a sync group. If it is nil, the Learner opens sockets on this host.
-	Open func(iface string, group netip.AddrPort) (Network, error)
+	Host
+	Partners Partners
+	// Obstacle returns why the kernel's daemons cannot run for derived sync, or "".
+	Obstacle func() string
 	// Table has the kernel's connections.
 	Table iter.Seq[conntable.Entry]
 	// Servers and Remote return ServersOf and RemoteServices for the present configuration. Servers is called for each
@@ -51,6 +73,8 @@ type Config struct {
 
 // State is how far a director has caught up. It is zero without connection sync.
 type State struct {
+	// Derived means that the messages take the API. That is no reason to reject a move.
+	Derived bool
 	// Learning means that it is looking for peers, or fetching their connections. This state is temporary.
 	Learning bool
 	// Learned means that it has the connections of a peer.
@@ -78,27 +102,32 @@ type group struct {
 	syncID  uint8
 }
 
-// Learner runs a session while connection sync is configured.
+// Learner runs a session while connection sync is configured or derived.
 //
 // At most one session runs. New settings end it and start another, and one that fails is reopened after reopenInterval.
 type Learner struct {
 	Config
-	changed chan struct{}
+	changed  chan struct{}
+	services *services
+	links    *links
 
 	// mu guards the remaining fields. It is taken before the session's lock.
-	mu    sync.Mutex
-	group group
+	mu sync.Mutex
+	// configured is the group of the settings, or zero. group is that, or else derivedGroup, or zero.
+	configured, group group
 	// leftPeers is when new settings last ended a session with peers.
 	leftPeers time.Time
-	// session is nil if none runs for the group. failed means that it could not be opened.
+	// session is nil if none runs for the group. failure is why it could not be opened, or has ended.
 	session *session
-	failed  bool
+	failure error
 }
 
 // New returns a Learner that does nothing before Run.
-func New(c Config) *Learner { return &Learner{Config: c, changed: make(chan struct{}, 1)} }
+func New(c Config) *Learner {
+	return &Learner{Config: c, changed: make(chan struct{}, 1), services: newServices(), links: newLinks(c.Partners, c.Changed)}
+}
 
-// Set changes the settings. Nil turns learning off.
+// Set changes the configured sync, which may be nil.
 func (l *Learner) Set(v *spec.ConnectionSync) {
 	var g group
 	if v != nil {
@@ -106,18 +135,40 @@ func (l *Learner) Set(v *spec.ConnectionSync) {
 	}
 
 	l.mu.Lock()
+	l.configured = g
+	l.mu.Unlock()
+	l.selectGroup()
+}
+
+// selectGroup replaces the session if another group applies now.
+func (l *Learner) selectGroup() {
+	l.mu.Lock()
 	defer l.mu.Unlock()
+
+	g, needsDaemons := l.configured, l.NeedsDaemons()
+	if g == (group{}) && needsDaemons && l.Obstacle() == "" {
+		g = derivedGroup()
+	}
 	if g == l.group {
 		return
 	}
 
+	if !needsDaemons {
+		l.links.keepOnly(nil)
+	}
 	if l.session != nil && !l.session.state().Alone {
 		l.leftPeers = time.Now()
 	}
 	l.group = g
 	l.session = nil
-	l.failed = false
+	l.failure = nil
 	goroutine.Wake(l.changed)
+}
+
+func (l *Learner) currentSession() *session {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.session
 }
 
 // State returns the current state.
@@ -128,10 +179,12 @@ func (l *Learner) State() State {
 	switch {
 	case l.session != nil:
 		return l.session.state()
-	case l.group == group{}:
+	case l.group == group{}, l.group == derivedGroup() && l.failure != nil:
 		return State{}
+	case l.group == derivedGroup():
+		return State{Derived: true, Alone: true}
 	}
-	return State{Learning: !l.failed, Alone: true}
+	return State{Learning: l.failure == nil, Alone: true}
 }
 
 // Run works until the context is done.
@@ -180,17 +233,16 @@ func (l *Learner) start(ctx context.Context) (ended <-chan struct{}, stop func()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		n, err := l.open(g)
+		s, err := l.open(g)
 		if err == nil {
-			s := newSession(l.Config, n, g.syncID)
-			l.setSession(g, s)
-			err = errors.Join(s.run(ctx), n.Close())
+			l.setSession(g, s, nil)
+			err = errors.Join(s.run(ctx), s.network.Close())
 		}
 
 		if ctx.Err() != nil {
 			return
 		}
-		firstFailure := l.setSession(g, nil)
+		firstFailure := l.setSession(g, nil, err)
 		if firstFailure {
 			l.Log.Warn("cannot exchange connections with other directors; trying again", "interface", g.iface, "error", err)
 		}
@@ -202,15 +254,26 @@ func (l *Learner) start(ctx context.Context) (ended <-chan struct{}, stop func()
 	}
 }
 
-func (l *Learner) open(g group) (Network, error) {
-	if l.Open != nil {
-		return l.Open(g.iface, netip.AddrPortFrom(g.address, uint16(g.port)))
+func (l *Learner) open(g group) (*session, error) {
+	if g != derivedGroup() {
+		n, err := l.OpenMulticast(g.iface, netip.AddrPortFrom(g.address, uint16(g.port)), g.ttl)
+		if err != nil {
+			return nil, err
+		}
+		return newSession(l.Config, n, g.syncID, l.services), nil
 	}
-	return openSockets(g)
+
+	r, err := l.openRelay()
+	if err != nil {
+		return nil, err
+	}
+	s := newSession(l.Config, r, g.syncID, l.services)
+	s.relay = r
+	return s, nil
 }
 
-// setSession records the session of a group, or nil for a failure. It reports whether that is a change.
-func (l *Learner) setSession(g group, s *session) (changed bool) {
+// setSession records the session of a group, or its failure. It reports whether that is a change.
+func (l *Learner) setSession(g group, s *session, failure error) (changed bool) {
 	defer l.Changed()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -218,9 +281,7 @@ func (l *Learner) setSession(g group, s *session) (changed bool) {
 		return false
 	}
 
-	failed := s == nil
-	changed = l.failed != failed
-	l.session = s
-	l.failed = failed
+	changed = (l.failure == nil) != (failure == nil)
+	l.session, l.failure = s, failure
 	return changed
 }

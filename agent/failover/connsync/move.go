@@ -24,9 +24,7 @@ const (
 // ExpectMove prepares all directors for a VIP that moves within the next seconds. It returns how long the move should
 // still wait. Repeat the call until the VIP has moved.
 func (l *Learner) ExpectMove() (left time.Duration) {
-	l.mu.Lock()
-	s := l.session
-	l.mu.Unlock()
+	s := l.currentSession()
 
 	if s == nil || s.state().Alone {
 		return 0
@@ -62,15 +60,18 @@ func (l *Learner) awaitPeers(ctx context.Context) {
 // AwaitSuccessor returns when a peer is discovered, or should have been. One whose link has just come up is ready before
 // its first hello, and may even appear during the failover, so the move is prepared without it.
 func (l *Learner) AwaitSuccessor(ctx context.Context) {
-	l.mu.Lock()
-	s := l.session
-	l.mu.Unlock()
+	s := l.currentSession()
 
-	if s != nil && s.state().Alone {
-		s.expectMove()
-		l.awaitHello(ctx, time.Now().Add(MoveLead))
-		s.expectMove()
+	if s == nil || !s.state().Alone {
+		return
 	}
+	if s.isDerived() && !l.awaitStream(ctx) {
+		return
+	}
+
+	s.expectMove()
+	l.awaitHello(ctx, time.Now().Add(MoveLead))
+	s.expectMove()
 }
 
 func (l *Learner) awaitHello(ctx context.Context, deadline time.Time) {

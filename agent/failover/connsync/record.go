@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -60,6 +61,13 @@ func (r record) addressSize() int {
 		return 16
 	}
 	return 4
+}
+
+func (r record) family() ipvs.Family {
+	if r.addressSize() == 16 {
+		return ipvs.IPv6
+	}
+	return ipvs.IPv4
 }
 
 func (r record) isTemplate() bool { return r.uint32At(flagsAt)&flagTemplate != 0 }
@@ -170,6 +178,24 @@ func kernelRecords(message []byte, syncID uint8) iter.Seq[record] {
 	}
 
 	return recordsIn(message[messageHeader:])
+}
+
+// appendFiltered appends a message in the kernel's format with only the records that pass a test, or nothing if none does.
+func appendFiltered(b, message []byte, syncID uint8, keep func(record) bool) []byte {
+	start := len(b)
+	for r := range kernelRecords(message, syncID) {
+		if !keep(r) {
+			continue
+		}
+
+		if len(b) == start {
+			b = append(b, 0, syncID, 0, 0, 0, 1, 0, 0)
+		}
+		b = append(b, r...)
+		b[start+4]++
+		binary.BigEndian.PutUint16(b[start+2:], uint16(len(b)-start))
+	}
+	return b
 }
 
 // kernelMessages packs records into messages for a backup daemon.

@@ -16,9 +16,7 @@ const expiryDelay = 50 * time.Millisecond
 
 // Refetch copies the connections of all peers again. Call it when a service has gained source NAT.
 func (l *Learner) Refetch() {
-	l.mu.Lock()
-	s := l.session
-	l.mu.Unlock()
+	s := l.currentSession()
 	if s != nil {
 		s.refetch()
 	}

@@ -37,9 +37,18 @@ const (
 	OnWire
 	// Sent left this host.
 	Sent
+
+	// The remaining ones come from the relay, without a message.
+
+	// Resumed means that a partner's stream has opened. What that partner has sent before is lost.
+	Resumed
+	// Skipped means that this host was too slow for some messages of a stream.
+	Skipped
+	// Unfed means that the backup daemon has not got a message that was Received.
+	Unfed
 )
 
-// Network is the sync group on one interface.
+// Network connects this host's sync daemons and its agent with those of other hosts.
 type Network interface {
 	// Listen calls handle for each message, from several goroutines, until the context is done.
 	Listen(ctx context.Context, handle func([]byte, Arrival)) error
@@ -66,9 +75,12 @@ var errInterfaceGone = errors.New("the interface is gone")
 type session struct {
 	Config
 	network Network
-	syncID  uint8
-	id      peerID
-	began   time.Time
+	// relay is the network if sync is derived, and otherwise nil.
+	relay    *relay
+	services *services
+	syncID   uint8
+	id       peerID
+	began    time.Time
 	// due wakes the goroutine that learns, and chunks has the responses for it.
 	due    chan struct{}
 	chunks chan control
@@ -91,6 +103,7 @@ type session struct {
 	translations       translations
 	requests           requests
 	overload           overload
+	restores           restores
 }
 
 // drops is a series of dropped hellos. A pause of Discovery ends the series.
@@ -112,15 +125,18 @@ func (d *drops) persist() bool {
 type peer struct {
 	lastHello time.Time
 	sequence  uint32
-	behind    bool
+	// behindSince is when its hellos began to report missing connections, or zero.
+	behindSince time.Time
 	// gaps counts the times that this director may have missed the peer's connections, and closed those it has made up for.
 	gaps, closed int
 	// retry is when to repeat a transfer that has failed, or zero.
 	retry time.Time
 }
 
-func newSession(c Config, n Network, syncID uint8) *session {
+func newSession(c Config, n Network, syncID uint8, services *services) *session {
 	s := &session{
+		services:     services,
+		restores:     restores{wake: make(chan struct{}, 1)},
 		Config:       c,
 		network:      n,
 		syncID:       syncID,
@@ -141,6 +157,8 @@ func newSession(c Config, n Network, syncID uint8) *session {
 	s.overload.load, _ = n.Load()
 	return s
 }
+
+func (s *session) isDerived() bool { return s.relay != nil }
 
 func (s *session) now() time.Duration { return time.Since(s.began) }
 
@@ -164,6 +182,7 @@ func (s *session) run(ctx context.Context) error {
 
 	s.seed(ctx)
 	tasks.Go(func() { s.learn(ctx) })
+	tasks.Go(func() { s.restoreServers(ctx) })
 	tasks.Go(func() {
 		defer stopListening()
 		s.assist(ctx)
@@ -208,7 +227,10 @@ func (s *session) tick() error {
 // sendHello announces this director and whether it lacks connections. The caller must hold s.mu.
 func (s *session) sendHello() error {
 	c := control{kind: hello, from: s.id, first: s.sequence, next: uint32(len(s.cache.index))}
-	if s.isLearning() || s.incoming.persist() || s.overload.behind() != 0 {
+
+	// An overload may last, and derived sync must not block a move.
+	isOverloaded := s.overload.behind() != 0 && !s.isDerived()
+	if s.isLearning() || s.incoming.persist() || isOverloaded {
 		c.kind = helloBehind
 	}
 	return s.network.Send(c.encode(s.syncID))
@@ -218,6 +240,20 @@ func (s *session) sendHello() error {
 func (s *session) handle(message []byte, how Arrival) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	switch how {
+	case Resumed:
+		for _, p := range s.peers {
+			p.retry = s.began // its next hello starts a transfer
+		}
+		return
+	case Skipped:
+		s.fallBehind(receiving)
+		return
+	case Unfed:
+		s.fallBehind(backupDaemon)
+		return
+	}
 
 	s.overload.messages++
 	c, isControl := parseControl(message, s.syncID)
@@ -268,6 +304,8 @@ func (s *session) handleControl(c control) {
 		s.noteTranslated(c)
 	case c.kind == portsMissing:
 		s.fallBehind(receiving)
+	case c.kind == serversEnded:
+		s.noteEnded(c)
 	case c.to != s.id || s.peers[c.from] == nil:
 		// Requests and chunks count only if a known peer addresses them to this director.
 	case c.kind == request:
@@ -296,7 +334,11 @@ func (s *session) handleHello(c control) {
 	}
 	p.lastHello = time.Now()
 	p.sequence = c.first
-	p.behind = c.kind == helloBehind
+	if c.kind != helloBehind {
+		p.behindSince = time.Time{}
+	} else if p.behindSince.IsZero() {
+		p.behindSince = time.Now()
+	}
 	if !gap {
 		return
 	}
@@ -330,7 +372,7 @@ func (p *peer) isDue() bool { return p.closed < p.gaps }
 // lostHellos reports whether more than one hello is missing before the one with this sequence number.
 func (p *peer) lostHellos(sequence uint32) bool { return sequence-p.sequence > 2 }
 
-func (p *peer) needsRetry() bool { return !p.retry.IsZero() && time.Now().After(p.retry) }
+func (p *peer) needsRetry() bool { return !p.retry.IsZero() && !time.Now().Before(p.retry) }
 
 // isLearning returns State.Learning. The caller must hold s.mu.
 func (s *session) isLearning() bool {
@@ -365,9 +407,15 @@ func (s *session) state() State {
 	for _, p := range s.peers {
 		if p.isAlive() {
 			state.Alone = false
-			caughtUp = caughtUp || !p.behind
+			hasWaitedEnough := s.isDerived() && time.Since(p.behindSince) >= maxLearningWait
+			caughtUp = caughtUp || p.behindSince.IsZero() || hasWaitedEnough
 		}
 	}
 	state.PeersBehind = !state.Alone && !caughtUp
+
+	// The partners' snapshots show whether a peer is worth waiting for.
+	if s.isDerived() {
+		state.Derived, state.Learning = true, state.Learning && !state.Alone
+	}
 	return state
 }

@@ -72,7 +72,7 @@ func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
 		Sources: func() Sources { return translating }, Conntrack: &h.conntrack,
 		Table: slices.Values(table), Prepared: h.prepared, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers: func() Servers { return routed }, Remote: func() []netip.AddrPort { return nil },
-	}, h, testSyncID)
+	}, h, testSyncID, newServices())
 	l.locked(func() { l.hosts = append(l.hosts, h) })
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

@@ -34,7 +34,7 @@ type sockets struct {
 	tapDrops atomic.Uint64
 }
 
-func openSockets(g group) (_ *sockets, err error) {
+func openSockets(g group) (Network, error) {
 	iface, err := net.InterfaceByName(g.iface)
 	if err != nil {
 		return nil, err

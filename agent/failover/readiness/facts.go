@@ -16,6 +16,8 @@ import (
 const (
 	// peerSearch is enough to discover a peer's agent, or to see that the firewall drops its messages.
 	peerSearch = connsync.Discovery + 700*time.Millisecond
+	// streamSearch is enough to replace a partner's stream that has stalled while the link was down.
+	streamSearch = 10 * time.Second
 	// self is this director's key in a serving.Cluster. No director has an empty name.
 	self = ""
 )
@@ -122,6 +124,17 @@ func (f facts) silentPartner() string {
 	}
 
 	return ""
+}
+
+// isOfferedSync reports whether a director that shares a VIP with this one offers derived sync.
+func (f facts) isOfferedSync() bool {
+	for _, s := range f.others {
+		offers := s != nil && s.DerivedSync != nil && s.DerivedSync.Offered
+		if offers && overlap(vipsOf(s), vipsOf(f.own)) {
+			return true
+		}
+	}
+	return false
 }
 
 // connectionSyncOf returns nil for a director that is unreachable or has no connection sync.

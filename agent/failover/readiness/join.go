@@ -109,6 +109,12 @@ func (f facts) unsynced(waited time.Duration) string {
 	learning := c.Learning && waited < rules.MaxBusy
 	searchingForPeers := c.Alone && waited < peerSearch
 
+	// Derived sync waits briefly, and only for a director that has the connections to give.
+	if c.Derived {
+		learning = c.Learning && waited < rules.MaxUncertain
+		searchingForPeers = c.Alone && waited < streamSearch && f.isOfferedSync()
+	}
+
 	switch silent := f.silentPartner(); {
 	case c.BlockedIn:
 		return "this director's firewall drops connection sync, so open connections would break"

@@ -145,10 +145,16 @@ func (m *Monitor) openQuestions() questions {
 		unqueriedPartner:       len(m.unqueried) > 0,
 		missedChanges:          len(m.Missed()) > 0,
 		stalePartner:           m.Remembers(),
-		noSyncPeer:             m.Connections().Alone,
+		noSyncPeer:             m.lacksSyncPeer(),
 		unauthenticatedAdverts: len(m.Unauthenticated()) > 0,
 		exclusiveService:       m.Exclusive(),
 	}
+}
+
+// lacksSyncPeer is false for derived sync, whose streams show why they fail.
+func (m *Monitor) lacksSyncPeer() bool {
+	state := m.Connections()
+	return state.Alone && !state.Derived
 }
 
 // requestReviews does not block, because holds expire unless the next survey is on time.

@@ -2,6 +2,8 @@ package memsync
 
 import (
 	"context"
+	"errors"
+	"io"
 	"log/slog"
 	"net/netip"
 	"sync"
@@ -42,7 +44,8 @@ func startLearner(t *testing.T, h *Host) *connsync.Learner {
 		return connsync.Destination{Server: server, Method: spec.NAT}, true
 	}
 	l := connsync.New(connsync.Config{
-		Open: h.Open, Table: h.All(), Conntrack: h, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
+		Host: h, Partners: noPartners{}, Obstacle: func() string { return "" },
+		Table: h.All(), Conntrack: h, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers:  func() connsync.Servers { return servers },
 		Sources:  func() connsync.Sources { return func(byte, netip.AddrPort) netip.Addr { return source } },
 		Remote:   func() []netip.AddrPort { return []netip.AddrPort{vip} },
@@ -128,4 +131,12 @@ func TestLearnerReportsImmediatelyDuringAHandover(t *testing.T) {
 			t.Errorf("strays are dropped during the handover: %t, and after it: %t", during, after)
 		}
 	})
+}
+
+type noPartners struct{}
+
+func (noPartners) Known() spec.Partners { return nil }
+
+func (noPartners) OpenSync(context.Context, string) (io.ReadCloser, error) {
+	return nil, errors.ErrUnsupported
 }

@@ -96,7 +96,7 @@ func (h *Host) multicast(on channel, data []byte) {
 		return
 	}
 	for _, to := range hosts {
-		if to != h && (n.Reachable == nil || n.Reachable(h.name, to.name, on.iface)) {
+		if to != h && on.iface != "lo" && (n.Reachable == nil || n.Reachable(h.name, to.name, on.iface)) {
 			to.mu.Lock()
 			to.inFlight = append(to.inFlight, d)
 			to.mu.Unlock()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -24,13 +25,35 @@ type sighting struct {
 	how  connsync.Arrival
 }
 
-// Open is connsync.Config.Open for this host.
-func (h *Host) Open(iface string, group netip.AddrPort) (connsync.Network, error) {
-	s := &socket{channel{iface, group}, h, make(chan sighting, queueLength)}
+// OpenMulticast implements connsync.Host.
+func (h *Host) OpenMulticast(iface string, group netip.AddrPort, _ int) (connsync.Network, error) {
+	return h.open(channel{iface, group}), nil
+}
+
+// OpenLoopback implements connsync.Host.
+func (h *Host) OpenLoopback() (connsync.Network, error) {
+	master, backup := ipvs.LoopbackDaemons()
+	return loopback{h.open(channelOf(master)), &socket{channel: channelOf(backup), host: h}}, nil
+}
+
+func (h *Host) open(on channel) *socket {
+	s := &socket{on, h, make(chan sighting, queueLength)}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.sockets[s] = true
-	return s, nil
+	return s
+}
+
+// loopback listens to the master daemon, and sends to the backup daemon.
+type loopback struct {
+	*socket
+	backup *socket
+}
+
+func (l loopback) Send(data []byte) error { return l.backup.Feed(context.Background(), [][]byte{data}) }
+
+func (l loopback) Feed(ctx context.Context, messages [][]byte) error {
+	return l.backup.Feed(ctx, messages)
 }
 
 func (h *Host) notifySockets(d datagram, how connsync.Arrival) {

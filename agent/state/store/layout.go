@@ -28,7 +28,9 @@ const baseLayout = 6
 
 // needsNewestLayout reports whether an encoded object has a member that an agent of baseLayout rejects.
 func needsNewestLayout(data []byte) bool {
-	return bytes.Contains(data, []byte(`"headers_wo_version":`)) || bytes.Contains(data, []byte(`"url_wo_version":`))
+	return slices.ContainsFunc([]string{`"headers_wo_version":`, `"url_wo_version":`, `"recommended":true`}, func(member string) bool {
+		return bytes.Contains(data, []byte(member))
+	})
 }
 
 // Buckets and keys of the file, in addition to a bucket for each kind of object.

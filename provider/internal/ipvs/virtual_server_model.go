@@ -37,6 +37,7 @@ type virtualServerModel struct {
 	SourceNAT        types.Object         `tfsdk:"source_nat"`
 	Clients          types.Object         `tfsdk:"clients"`
 	Persistence      types.Object         `tfsdk:"persistence"`
+	Recommended      types.Bool           `tfsdk:"recommended"`
 	OnePacket        types.Bool           `tfsdk:"one_packet"`
 	HealthCheck      types.Object         `tfsdk:"health_check"`
 	InitialState     types.String         `tfsdk:"initial_state"`
@@ -81,6 +82,7 @@ func (m *virtualServerModel) ToSpec(director string) spec.VirtualServer {
 	v.SourceNAT = sourceNATObject.ReadKnown(m.SourceNAT)
 	v.Clients = clientsObject.ReadKnown(m.Clients)
 	v.Persistence = persistenceObject.ReadPresent(m.Persistence, types.Object{})
+	v.Recommended = attribute.BoolOr(m.Recommended, true)
 	v.OnePacket = attribute.BoolOr(m.OnePacket, false)
 
 	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
@@ -114,6 +116,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.SourceNAT = sourceNATObject.Value(v.SourceNAT, m.SourceNAT)
 	m.Clients = clientsObject.Value(v.Clients, m.Clients)
 	m.Persistence = persistenceObject.Value(v.Persistence, m.Persistence)
+	m.Recommended = types.BoolValue(v.Recommended)
 	m.OnePacket = types.BoolValue(v.OnePacket)
 
 	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
@@ -230,6 +233,9 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"source_nat":  sourceNATAttribute(),
 			"clients":     clientsAttribute(),
 			"persistence": persistenceAttribute(),
+			"recommended": attribute.Bool(true, "Whether the directors derive what keeps the service's traffic safe. On a VRRP "+
+				"instance, they sync its connections over their API, so that those survive a failover. `false` is plain IPVS, "+
+				"which an agent of 0.9.0 requires."),
 			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+
 				"connections. Use it on UDP or firewall mark services with single-packet requests, such as DNS."),
 			"health_check": healthcheck.Attribute("Health check that each director runs against the real servers, such as `{ tcp " +

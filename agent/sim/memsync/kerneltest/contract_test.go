@@ -59,7 +59,7 @@ func simulate(t *testing.T) (messages [][]byte, table []string) {
 	synctest.Test(t, func(t *testing.T) {
 		n := &memsync.Network{}
 		master, learner := boot(n, "master", backup.ID), boot(n, "backup", backup.ID)
-		socket, err := learner.Open(backup.Interface, group)
+		socket, err := learner.OpenMulticast(backup.Interface, group, 1)
 		must(t, err)
 		go func() {
 			_ = socket.Listen(t.Context(), func(m []byte, how connsync.Arrival) {

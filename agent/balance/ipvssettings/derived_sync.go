@@ -1,0 +1,131 @@
+package ipvssettings
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+)
+
+// This file has the daemons of derived connection sync. Nobody has asked for them, so they give way to any other daemon, fail no
+// pass and are never drift. Their parameters identify them, so they need no entry in the ledger.
+
+// DerivedDaemons is the state of those daemons. It is zero if they are not needed, and before the first attempt to start them.
+type DerivedDaemons struct {
+	Running bool
+	// Obstacle is why they cannot run.
+	Obstacle string
+}
+
+// DerivedDaemons returns the result of the last pass.
+func (r *Reconciler) DerivedDaemons() DerivedDaemons {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.derived
+}
+
+// splitDaemons separates the daemons of derived sync from all others.
+func splitDaemons(kernel ipvs.Settings) (derived, others daemons) {
+	master, backup := ipvs.LoopbackDaemons()
+	others = daemons{kernel.Master, kernel.Backup}
+
+	if runsAs(kernel.Master, &master) {
+		derived.master, others.master = kernel.Master, nil
+	}
+	if runsAs(kernel.Backup, &backup) {
+		derived.backup, others.backup = kernel.Backup, nil
+	}
+	return derived, others
+}
+
+// convergeDerived starts or stops the daemons, and reports whether they run. The caller holds pass.
+func (r *Reconciler) convergeDerived(ctx context.Context, needed bool, actual settings) (running bool) {
+	var state DerivedDaemons
+	if needed {
+		state.Obstacle = obstacleToDerived(actual)
+	}
+
+	current := actual.derived
+	if needed && state.Obstacle == "" {
+		if err := r.startDerived(ctx, &current); err != nil {
+			state.Obstacle = "the kernel's sync daemons do not start: " + err.Error()
+		}
+	}
+
+	state.Running = needed && state.Obstacle == ""
+	if !state.Running {
+		r.stopDerived(ctx, current)
+	}
+	r.setDerived(state)
+	return state.Running
+}
+
+func obstacleToDerived(actual settings) string {
+	other := cmp.Or(actual.daemons.master, actual.daemons.backup)
+
+	switch {
+	case actual.noIPVS != nil:
+		return actual.noIPVS.Error()
+	case other != nil:
+		return fmt.Sprintf("another sync daemon, such as keepalived's, runs on %s", other.Interface)
+	case actual.numbers[sysctlBackupOnly] != 0:
+		return sysctlBackupOnly.key() + " is on, so a sync daemon would stop all balancing"
+	}
+	return ""
+}
+
+// startDerived starts those that are missing from running, and adds them.
+func (r *Reconciler) startDerived(ctx context.Context, running *daemons) error {
+	master, backup := ipvs.LoopbackDaemons()
+
+	if running.backup == nil {
+		if err := r.IPVS.StartDaemon(ctx, backup); err != nil {
+			return err
+		}
+		running.backup = &backup
+	}
+	if running.master == nil {
+		if err := r.IPVS.StartDaemon(ctx, master); err != nil {
+			return err
+		}
+		running.master = &master
+	}
+	return nil
+}
+
+func (r *Reconciler) stopDerived(ctx context.Context, running daemons) {
+	for _, d := range running.slots() {
+		if d == nil {
+			continue
+		}
+		if err := r.IPVS.StopDaemon(ctx, *d); err != nil {
+			r.Log.Warn("cannot stop a sync daemon; retrying", "state", d.State.String(), "interface", d.Interface, "error", err)
+		}
+	}
+}
+
+func (r *Reconciler) setDerived(state DerivedDaemons) {
+	r.mu.Lock()
+	changed := r.derived != state
+	r.derived = state
+	r.mu.Unlock()
+
+	if changed {
+		r.DerivedSyncChanged()
+	}
+}
+
+// mayTuneSync reports whether the sysctls of the daemons can be written. A container often has them read-only, and sync then works
+// with the kernel's defaults.
+func (r *Reconciler) mayTuneSync(actual numbers) bool {
+	value, present := actual[sysctlSyncRefresh]
+	isTuned := value == int(defaultRefresh/time.Second) && actual[sysctlSyncPeriod] == 0
+	return present && (isTuned || r.Machine.SetSysctl(sysctlSyncRefresh.key(), value) == nil)
+}
+
+// tunesDerivedSync reports whether a field of desired settings is set only for derived sync.
+func (s settings) tunesDerivedSync(f field) bool {
+	return s.tunedForDerivedSync && (f == sysctlSyncRefresh || f == sysctlSyncPeriod)
+}

@@ -1,0 +1,164 @@
+package connsync
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"errors"
+	"math"
+	"sync"
+)
+
+// A stream is a series of frames, each with one message:
+//
+//	length:u16 message
+//
+// An empty frame stands for messages that the reader was too slow for.
+const (
+	frameHeader = 2
+	// outboxSize holds about 100,000 IPv4 records.
+	outboxSize = 4 << 20
+	// maxBatch bounds what a reader takes at a time. Any frame fits.
+	maxBatch = frameHeader + math.MaxUint16
+)
+
+// ErrNotOffered means that a director derives no connection sync at the moment.
+var ErrNotOffered = errors.New("this director derives no connection sync")
+
+// outbox has the latest frames for all readers. It never waits for one, and its memory does not depend on their number.
+//
+// Positions count the bytes that were ever added. The ring has those from end-len(ring) on, and every reader is at the start of a
+// frame.
+type outbox struct {
+	mu   sync.Mutex
+	ring []byte
+	end  uint64
+	// added is closed by the next frame. It is nil while no reader waits.
+	added  chan struct{}
+	closed bool
+}
+
+func newOutbox(size int) *outbox { return &outbox{ring: make([]byte, size)} }
+
+func (o *outbox) add(message []byte) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	var header [frameHeader]byte
+	binary.BigEndian.PutUint16(header[:], uint16(len(message)))
+	o.write(header[:])
+	o.write(message)
+	o.wakeReaders()
+}
+
+// close ends each stream once its reader has got everything.
+func (o *outbox) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.closed = true
+	o.wakeReaders()
+}
+
+func (o *outbox) wakeReaders() {
+	if o.added != nil {
+		close(o.added)
+		o.added = nil
+	}
+}
+
+func (o *outbox) write(b []byte) {
+	n := copy(o.ring[o.offset(o.end):], b)
+	copy(o.ring, b[n:])
+	o.end += uint64(len(b))
+}
+
+// appendAt appends size bytes from a position on.
+func (o *outbox) appendAt(b []byte, position uint64, size int) []byte {
+	tail := o.ring[o.offset(position):]
+	n := min(size, len(tail))
+	return append(append(b, tail[:n]...), o.ring[:size-n]...)
+}
+
+func (o *outbox) offset(position uint64) uint64 { return position % uint64(len(o.ring)) }
+
+// Stream is what one partner reads. It is not safe for concurrent use.
+type Stream struct {
+	outbox   *outbox
+	position uint64
+	batch    []byte
+	ended    bool
+}
+
+func (o *outbox) newStream() *Stream {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return &Stream{outbox: o, position: o.end}
+}
+
+// Next waits for frames, which are valid until the next call. It returns nil once the session has ended or the context is done.
+func (s *Stream) Next(ctx context.Context) []byte {
+	for !s.ended {
+		// One more batch has the last messages of a session that ends with the agent.
+		s.ended = ctx.Err() != nil
+
+		added := s.take()
+		if len(s.batch) > 0 {
+			return s.batch
+		}
+		if added == nil {
+			break
+		}
+
+		select {
+		case <-added:
+		case <-ctx.Done():
+		}
+	}
+	return nil
+}
+
+// take fills the batch. If there is nothing to read, it returns what to wait for, or nil at the end.
+func (s *Stream) take() (added <-chan struct{}) {
+	o := s.outbox
+	o.mu.Lock()
+	defer o.mu.Unlock()
+
+	s.batch = s.batch[:0]
+	if isOvertaken := o.end-s.position > uint64(len(o.ring)); isOvertaken {
+		s.position = o.end
+		s.batch = binary.BigEndian.AppendUint16(s.batch, 0)
+	}
+
+	for s.position < o.end {
+		var header [frameHeader]byte
+		size := frameHeader + int(binary.BigEndian.Uint16(o.appendAt(header[:0], s.position, frameHeader)))
+		if len(s.batch)+size > maxBatch {
+			break
+		}
+		s.batch = o.appendAt(s.batch, s.position, size)
+		s.position += uint64(size)
+	}
+
+	if len(s.batch) > 0 || o.closed {
+		return nil
+	}
+	if o.added == nil {
+		o.added = make(chan struct{})
+	}
+	return o.added
+}
+
+// readFrame returns the next message of a stream, which is valid until the next call. r must buffer maxBatch bytes.
+func readFrame(r *bufio.Reader) ([]byte, error) {
+	header, err := r.Peek(frameHeader)
+	if err != nil {
+		return nil, err
+	}
+
+	frame, err := r.Peek(frameHeader + int(binary.BigEndian.Uint16(header)))
+	if err != nil {
+		return nil, err
+	}
+	_, err = r.Discard(len(frame))
+	return frame[frameHeader:], err
+}

@@ -1,0 +1,281 @@
+package connsync
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// ftpPort is that of the service to which the kernel attributes FTP's data connections.
+const ftpPort = 21
+
+// serverKey is a real server of a service in the kernel's table.
+type serverKey struct {
+	service ipvs.ServiceKey
+	address netip.AddrPort
+}
+
+// services knows which services derived sync covers, and which servers the kernel's table has.
+//
+// A server leaves inTable before it leaves the kernel, and enters it afterward. So whoever holds mu for reading may feed the
+// records of the servers in it. The lock of a session is taken before mu.
+type services struct {
+	mu      sync.RWMutex
+	desired spec.Desired
+	// names has the virtual server of each key, and keys is its inverse.
+	names map[ipvs.ServiceKey]string
+	keys  map[string]ipvs.ServiceKey
+	// covered is a subset of names. otherFamily has the virtual servers with a server that excludes any sync daemon.
+	covered     map[ipvs.ServiceKey]bool
+	otherFamily map[string]netip.Addr
+
+	inTable map[ipvs.ServiceKey]map[netip.AddrPort]ipvs.Destination
+	active  map[string]bool
+}
+
+func newServices() *services {
+	return &services{
+		names:       map[ipvs.ServiceKey]string{},
+		keys:        map[string]ipvs.ServiceKey{},
+		covered:     map[ipvs.ServiceKey]bool{},
+		otherFamily: map[string]netip.Addr{},
+		inTable:     map[ipvs.ServiceKey]map[netip.AddrPort]ipvs.Destination{},
+		active:      map[string]bool{},
+	}
+}
+
+// set follows some virtual servers, or all without names. It returns the servers in the table that were not covered before.
+func (s *services) set(d spec.Desired, changed ...string) (gained []serverKey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.desired = d
+	if len(changed) == 0 {
+		changed = slices.AppendSeq(slices.Collect(maps.Keys(s.keys)), maps.Keys(d.VirtualServers))
+		slices.Sort(changed)
+		changed = slices.Compact(changed)
+	}
+
+	// A rename passes a key from one name to another, so all former entries go first.
+	wasCovered := map[ipvs.ServiceKey]bool{}
+	for _, name := range changed {
+		if key, known := s.keys[name]; known && s.names[key] == name {
+			wasCovered[key] = s.covered[key]
+			delete(s.names, key)
+			delete(s.covered, key)
+		}
+		delete(s.keys, name)
+		delete(s.otherFamily, name)
+	}
+
+	derivesSync := d.DerivesSync()
+	for _, name := range changed {
+		v, exists := d.VirtualServers[name]
+		if !exists {
+			continue
+		}
+
+		key := balance.KeyOf(v)
+		s.keys[name], s.names[key] = key, name
+		if server, found := d.ServerOfOtherFamily(name); found {
+			s.otherFamily[name] = server
+		}
+		if !derivesSync(v) {
+			continue
+		}
+
+		s.covered[key] = true
+		if !wasCovered[key] {
+			gained = appendServers(gained, key, s.inTable[key], nil)
+		}
+	}
+	return gained
+}
+
+// appendServers appends the servers that are in now and not in before.
+func appendServers(to []serverKey, service ipvs.ServiceKey, now, before map[netip.AddrPort]ipvs.Destination) []serverKey {
+	for address := range now {
+		if _, was := before[address]; !was {
+			to = append(to, serverKey{service, address})
+		}
+	}
+	return to
+}
+
+// need reports whether some service is covered, and why the configuration excludes sync anyway.
+func (s *services) need() (needed bool, obstacle string) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	if len(s.otherFamily) > 0 {
+		name := slices.Min(slices.Collect(maps.Keys(s.otherFamily)))
+		obstacle = fmt.Sprintf("server %s has another address family than virtual server %q, which the kernel's sync does not support",
+			s.otherFamily[name], name)
+	}
+	return len(s.covered) > 0, obstacle
+}
+
+func (s *services) setRoles(active map[string]bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.Copy(s.active, active)
+}
+
+// remove takes the servers that a write deletes out of the table. It returns those whose clients this director forwards, and
+// whether a service with source NAT leaves.
+func (s *services) remove(ops []ipvs.Op) (forwarded []serverKey, losesTranslations bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	isOwnCopy := map[ipvs.ServiceKey]bool{} // the maps are the balancer's
+	for _, op := range ops {
+		switch op.Action {
+		case ipvs.DeleteService:
+			delete(s.inTable, op.Service)
+			losesTranslations = losesTranslations || s.translates(op.Service)
+		case ipvs.DeleteDestination:
+			if !isOwnCopy[op.Service] {
+				isOwnCopy[op.Service] = true
+				s.inTable[op.Service] = maps.Clone(s.inTable[op.Service])
+			}
+			delete(s.inTable[op.Service], op.Server)
+			if s.forwards(op.Service) {
+				forwarded = append(forwarded, serverKey{op.Service, op.Server})
+			}
+		}
+	}
+	return forwarded, losesTranslations
+}
+
+// observe records what the kernel has of some services. It returns the servers that have entered one of ours: those that have
+// joined their service, and those that have come with it.
+func (s *services) observe(keys []ipvs.ServiceKey, table ipvs.Table) (joined, withService []serverKey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, key := range keys {
+		before, existed := s.inTable[key]
+		service, exists := table[key]
+		if !exists {
+			delete(s.inTable, key)
+			continue
+		}
+
+		s.inTable[key] = service.Destinations
+		switch _, isOurs := s.names[key]; {
+		case isOurs && existed:
+			joined = appendServers(joined, key, service.Destinations, before)
+		case isOurs:
+			withService = appendServers(withService, key, service.Destinations, nil)
+		}
+	}
+	return joined, withService
+}
+
+// forwards reports whether this director is active for a service. The caller must hold mu.
+func (s *services) forwards(key ipvs.ServiceKey) bool {
+	v, exists := s.desired.VirtualServers[s.names[key]]
+	if !exists {
+		return false
+	}
+
+	for name, instance := range s.desired.VRRPInstances {
+		matchesAnyVIP := v.FirewallMark != 0 && v.Follow == ""
+		if s.active[name] && (matchesAnyVIP || v.Follow == name || slices.Contains(instance.VIPs(), v.Address)) {
+			return true
+		}
+	}
+	return false
+}
+
+// translates reports whether a service has source NAT. The caller must hold mu.
+func (s *services) translates(key ipvs.ServiceKey) bool {
+	return s.desired.VirtualServers[s.names[key]].SourceNAT != nil
+}
+
+// anyTranslated reports whether one of some servers gets its clients through source NAT.
+func (s *services) anyTranslated(servers map[serverKey]bool) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	for server := range servers {
+		if s.translates(server.service) {
+			return true
+		}
+	}
+	return false
+}
+
+// serviceOf finds the service of a record in the order of the kernel's ip_vs_service_find. The caller must hold mu.
+func (s *services) serviceOf(r record) (_ ipvs.ServiceKey, found bool) {
+	_, virtual, _ := r.endpoints()
+	onPort := func(port uint16) ipvs.ServiceKey {
+		return ipvs.AddressKey(ipvs.Protocol(r.protocol()), netip.AddrPortFrom(virtual.Addr(), port))
+	}
+
+	if byMark := ipvs.MarkKey(r.uint32At(markAt), r.family()); byMark.FirewallMark != 0 && s.has(byMark) {
+		return byMark, true
+	}
+
+	for _, port := range [...]uint16{virtual.Port(), ftpPort, 0} {
+		if key := onPort(port); s.has(key) {
+			return key, true
+		}
+	}
+	return ipvs.ServiceKey{}, false
+}
+
+// has includes the services of other programs. The caller must hold mu.
+func (s *services) has(key ipvs.ServiceKey) bool {
+	if _, inTable := s.inTable[key]; inTable {
+		return true
+	}
+	_, isOurs := s.names[key]
+	return isOurs
+}
+
+// goesTo reports whether the server of a record passes a test. The caller must hold mu.
+func (s *services) goesTo(r record, test func(serverKey) bool) bool {
+	service, found := s.serviceOf(r)
+	if !found {
+		return false
+	}
+
+	// A server may take all ports, and FTP's data connections have other ports than their service.
+	_, _, server := r.endpoints()
+	onPort := func(port uint16) bool { return test(serverKey{service, netip.AddrPortFrom(server.Addr(), port)}) }
+	return onPort(server.Port()) || onPort(0) || service.Address.Port() == ftpPort && onPort(ftpPort)
+}
+
+// covers reports whether a record belongs to a covered service. The caller must hold mu.
+func (s *services) covers(r record) bool {
+	service, found := s.serviceOf(r)
+	return found && s.covered[service]
+}
+
+// mayFeed reports whether derived sync may give a record to the kernel. A connection whose server is not in the table would stay
+// unbound: with a tunnel it drops every packet, and otherwise it forwards them even to a fenced server. The caller must hold mu.
+func (s *services) mayFeed(r record) bool {
+	return s.goesTo(r, func(server serverKey) bool {
+		_, inTable := s.inTable[server.service][server.address]
+		return inTable && s.covered[server.service]
+	})
+}
+
+// SyncedPart returns a state with only the virtual servers whose connections are synced.
+func SyncedPart(d spec.Desired) spec.Desired {
+	if d.IPVSSettings != nil && d.IPVSSettings.ConnectionSync != nil {
+		return d
+	}
+
+	derivesSync := d.DerivesSync()
+	d.VirtualServers = maps.Clone(d.VirtualServers)
+	maps.DeleteFunc(d.VirtualServers, func(_ string, v spec.VirtualServer) bool { return !derivesSync(v) })
+	return d
+}

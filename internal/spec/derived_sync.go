@@ -1,0 +1,47 @@
+package spec
+
+import "net/netip"
+
+// DerivedSyncState is the state of the connection sync that a director derives for its recommended virtual servers.
+type DerivedSyncState struct {
+	Offered  bool     `json:"offered" doc:"other directors can read this director's connections"`
+	Partners []string `json:"partners,omitempty" doc:"the directors whose connections this one receives"`
+	Reason   string   `json:"reason" doc:"why it is derived, or why it cannot work"`
+}
+
+// DerivesSync returns a test for the virtual servers whose connections are synced over the agents' API: the recommended ones on a
+// VRRP instance. An explicit connection sync covers all services, and replaces that.
+func (d Desired) DerivesSync() func(VirtualServer) bool {
+	if d.IPVSSettings != nil && d.IPVSSettings.ConnectionSync != nil {
+		return func(VirtualServer) bool { return false }
+	}
+
+	vips := d.InstanceVIPs()
+	return func(v VirtualServer) bool {
+		mayMatchAnyVIP := v.FirewallMark != 0 && len(d.VRRPInstances) > 0
+		isOnInstance := vips[v.Address] || v.Follow != "" || mayMatchAnyVIP
+
+		// The kernel keeps no connection for a service with one_packet.
+		return v.Recommended && isOnInstance && !v.OnePacket
+	}
+}
+
+// ServerOfOtherFamily returns a server of a virtual server that the kernel rejects while a sync daemon runs, if there is one.
+func (d Desired) ServerOfOtherFamily(name string) (_ netip.Addr, found bool) {
+	service, exists := d.VirtualServers[name]
+	if !exists {
+		return netip.Addr{}, false
+	}
+	if sorry := service.SorryServer; sorry != nil && crossesFamilies(service, sorry.Address) {
+		return sorry.Address, true
+	}
+
+	// The lowest address makes the result stable.
+	var lowest netip.Addr
+	for server := range d.RealServers[name] {
+		if crossesFamilies(service, server.Addr()) && (!lowest.IsValid() || server.Addr().Less(lowest)) {
+			lowest = server.Addr()
+		}
+	}
+	return lowest, lowest.IsValid()
+}
