@@ -9,6 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
@@ -21,15 +22,20 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 	for name, settings := range map[string]string{
 		"both sync daemons":     `{"connection_sync":{"interface":"eth0"}}`,
 		"sync follows the role": `{"connection_sync":{"interface":"eth0","follow":"web"}}`,
+		"derived sync":          `{}`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newPair(t)
+			p := &pair{Pair: fixture.MustPair(t, fixture.Config{Readers: true}, vip.Addr())}
+			p.MustStart(t)
 			for key, value := range map[string]string{"ip_local_port_range": "40000 40499", "tcp_tw_reuse": "1"} {
 				if err := p.Client.SetSysctl("net.ipv4."+key, value); err != nil {
 					t.Fatal(err)
 				}
 			}
 			p.serveOnDirectors(t, settings)
+			if settings == `{}` {
+				introduce(t, p.Directors)
+			}
 			wantFollowed(t, p.D1, p.D2)
 			open := connect(t, p.Client, 20)
 			p.wantNewConnections(t)
@@ -58,7 +64,7 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 }
 
 // follower is a service on a port that is only in the active director's table.
-const follower = `{"address":"192.0.2.100","port":%d,"scheduler":"rr","forwarding_method":"dr","follow":"web",` +
+const follower = `{"address":"192.0.2.100","port":%d,"scheduler":"rr","forwarding_method":"dr","follow":"web","recommended":true,` +
 	`"health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`
 
 // wantNewConnections checks that both directors respond, and that no connection fails.

@@ -26,6 +26,17 @@ type syncedPair struct {
 	services []netip.AddrPort
 }
 
+// overAPI stands for derived sync in place of a multicast group.
+const overAPI = ""
+
+func syncSettings(group string) string {
+	const sysctls = `"sysctls":{"ip_forward":true,"ipv6_forward":true}`
+	if group == overAPI {
+		return "{" + sysctls + "}"
+	}
+	return fmt.Sprintf(`{"connection_sync":{"interface":"eth0","group":%q},%s}`, group, sysctls)
+}
+
 func newSyncedPair(t *testing.T, group string) *syncedPair {
 	t.Helper()
 	vip6 := netip.MustParseAddr("2001:db8::100")
@@ -43,12 +54,11 @@ func newSyncedPair(t *testing.T, group string) *syncedPair {
 	}
 	for priority, d := range map[int]*director.Director{150: p.D1, 100: p.D2} {
 		p.boot(t, d)
-		put(t, d, "/v1/ipvs-settings", fmt.Sprintf(
-			`{"connection_sync":{"interface":"eth0","group":%q},"sysctls":{"ip_forward":true,"ipv6_forward":true}}`, group))
+		put(t, d, "/v1/ipvs-settings", syncSettings(group))
 		for i, at := range p.services {
 			path := fmt.Sprintf("/v1/virtual-servers/echo%d", i)
-			put(t, d, path, fmt.Sprintf(`{"address":%q,"port":%d,"scheduler":"rr","forwarding_method":%q}`,
-				at.Addr(), at.Port(), []string{"dr", "nat"}[i%2]))
+			put(t, d, path, fmt.Sprintf(`{"address":%q,"port":%d,"scheduler":"rr","forwarding_method":%q,"recommended":%t}`,
+				at.Addr(), at.Port(), methodOf(at), group == overAPI))
 			put(t, d, path+"/real-servers", []string{
 				`{"servers":{"192.0.2.21:7":{},"192.0.2.22:7":{}}}`, `{"servers":{"[2001:db8::21]:7":{},"[2001:db8::22]:7":{}}}`}[i/2])
 		}
@@ -60,8 +70,15 @@ func newSyncedPair(t *testing.T, group string) *syncedPair {
 				`"sync_group":"all","advertisement_interval":"500ms","virtual_addresses":[%s]}`, priority, addresses))
 		}
 	}
+	if group == overAPI {
+		introduce(t, p.Directors)
+	}
 	p.wantActive(t, p.D1, p.D2)
 	return p
+}
+
+func methodOf(service netip.AddrPort) string {
+	return map[uint16]string{7: "dr", 8: "nat"}[service.Port()]
 }
 
 func mustRun(t *testing.T, h *lab.Host, script string) string {
@@ -152,7 +169,11 @@ func TestRebootingEachDirectorBreaksNoConnection(t *testing.T) {
 // The client's delay keeps several connections in their handshake at any time.
 func TestPlannedHandoverBreaksNoNewConnection(t *testing.T) {
 	testmark.Long(t)
-	p := newSyncedPair(t, "224.0.0.81")
+	t.Run("multicast", func(t *testing.T) { testPlannedHandover(t, newSyncedPair(t, "224.0.0.81")) })
+	t.Run("API", func(t *testing.T) { testPlannedHandover(t, newSyncedPair(t, overAPI)) })
+}
+
+func testPlannedHandover(t *testing.T, p *syncedPair) {
 	introduce(t, p.Directors) // a partner takes over without the skew, which leaves connection sync the least time
 	mustRun(t, p.Client, "tc qdisc add dev eth0 root netem delay 300ms")
 	churn := traffic.StartChurn(t.Context(), p.Client, p.services, 50*time.Millisecond)

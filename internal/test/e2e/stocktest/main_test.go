@@ -43,6 +43,8 @@ type site struct {
 	*fixture.Pair
 	router *lab.Host
 	remote []*lab.Host
+	// derivesSync makes activate introduce the directors to each other instead of configuring connection sync.
+	derivesSync bool
 }
 
 // newSite starts the agents with these options, and configures nothing.
@@ -113,7 +115,14 @@ const settings = `{"connection_sync":{"interface":"eth0"},"sysctls":{"ip_forward
 // activate turns on forwarding and connection sync, and gives d1 the VIPs and a second address of each family.
 func (s *site) activate(t *testing.T) {
 	t.Helper()
-	s.put(t, "ipvs-settings", settings)
+	if s.derivesSync {
+		s.put(t, "ipvs-settings", `{"sysctls":{"ip_forward":true,"ipv6_forward":true}}`)
+		s.D1.MustCall(t, http.MethodPut, "/v1/partners", fmt.Sprintf(`{"d2":%q}`, s.D2.Endpoint))
+		s.D2.MustCall(t, http.MethodPut, "/v1/partners", fmt.Sprintf(`{"d1":%q}`, s.D1.Endpoint))
+	} else {
+		s.put(t, "ipvs-settings", settings)
+	}
+
 	for i, d := range s.Directors {
 		for name, addresses := range map[string]string{
 			"web": `"192.0.2.100/24","192.0.2.99/24"`, "web6": `"fe80::33/64","2001:db8::100/64","2001:db8::99/64"`,

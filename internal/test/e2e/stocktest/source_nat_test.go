@@ -12,6 +12,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 )
 
@@ -41,9 +42,18 @@ func wantCopies(t *testing.T, d *director.Director, n int) {
 
 // Two clients use the same ports, so source NAT has to change half of them, which IPVS sync does not report.
 func TestSourceNATSurvivesEveryMoveWhenTheServerSpeaksFirst(t *testing.T) {
-	s := newSite(t, "")
+	testEveryMove(t, newSite(t, ""))
+}
+
+func TestDerivedSyncKeepsSourceNATThroughEveryMove(t *testing.T) {
+	s := newSiteOf(t, fixture.Config{IPv6: true, Readers: true})
+	s.derivesSync = true
+	testEveryMove(t, s)
+}
+
+func testEveryMove(t *testing.T, s *site) {
 	accepted, clients := listen(t, s.remote, 7000, 7005), s.moreClients(t)
-	const nat = `"forwarding_method":"nat","source_nat":`
+	nat := fmt.Sprintf(`"recommended":%t,"forwarding_method":"nat","source_nat":`, s.derivesSync)
 	configure := func() {
 		s.serve(t, "v4", netip.AddrPortFrom(vip, 7), nat+`{}`, "198.51.100.21:7000")
 		s.serve(t, "v6", netip.AddrPortFrom(vip6, 7), nat+`{"address":"2001:db8::99"}`, "[2001:db8:1::21]:7000")
@@ -101,8 +111,10 @@ func TestSourceNATSurvivesEveryMoveWhenTheServerSpeaksFirst(t *testing.T) {
 	must(t, s.D2.Host.Reboot())
 	must(t, os.Remove(filepath.Join(s.D2.StateDir(), "state.db")))
 	s.boot(t, s.D2)
-	s.put(t, "ipvs-settings", settings)
-	eventually(t, "d2 knows the connections", func() bool { return connectionsOn(t, s.D2) == len(links)-1 })
+	if !s.derivesSync {
+		s.put(t, "ipvs-settings", settings)
+		eventually(t, "d2 knows the connections", func() bool { return connectionsOn(t, s.D2) == len(links)-1 })
+	}
 	configure()
 	s.activate(t)
 	s.failOver(t, vip, vip6)

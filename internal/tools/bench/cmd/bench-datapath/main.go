@@ -29,6 +29,7 @@ const plain = "ipvsadm"
 var setups = map[string]setup{
 	"dr":             {},
 	"dr-sync":        {syncInterface: clientInterface},
+	"dr-api":         {syncInterface: clientInterface, derived: true},
 	"dr-dedicated":   {syncInterface: dedicatedInterface},
 	"snat":           {sourceNAT: true},
 	"snat-sync":      {sourceNAT: true, syncInterface: clientInterface},

@@ -29,6 +29,8 @@ const clientInterface, dedicatedInterface = "eth0", "sync0"
 type setup struct {
 	sourceNAT     bool
 	syncInterface string
+	// derived makes the agents sync over their API. IPVS set up by ipvsadm still uses the syncInterface.
+	derived bool
 }
 
 func (s setup) syncs() bool { return s.syncInterface != "" }
@@ -39,10 +41,12 @@ func (s setup) String() string {
 		method = "source NAT"
 	}
 
-	switch s.syncInterface {
-	case clientInterface:
+	switch {
+	case s.derived:
+		return method + " with sync over the API"
+	case s.syncInterface == clientInterface:
 		return method + " with connection sync"
-	case dedicatedInterface:
+	case s.syncInterface == dedicatedInterface:
 		return method + " with sync on its own interface"
 	}
 	return method
@@ -138,7 +142,7 @@ func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
 	if p.sourceNAT {
 		forwarding = fmt.Sprintf(`"nat","source_nat":{"address":"%s"}`, vip())
 	}
-	if p.syncs() {
+	if p.syncs() && !p.derived {
 		settings = fmt.Sprintf(`,"connection_sync":{"interface":%q}`, p.syncInterface)
 	}
 	if err := p.jobs.awaitStart(ctx); err != nil {
@@ -149,8 +153,8 @@ func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
 	}
 	for _, put := range [][2]string{
 		{"ipvs-settings", `{"sysctls":{"ip_forward":true}` + settings + `}`},
-		{"virtual-servers/web", fmt.Sprintf(`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":%s,`+
-			`"health_check":{"http":{"port":%d,"path":"/healthz"}}}`, vip(), port, forwarding, checkPort)},
+		{"virtual-servers/web", fmt.Sprintf(`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":%s,"recommended":%t,`+
+			`"health_check":{"http":{"port":%d,"path":"/healthz"}}}`, vip(), port, forwarding, p.derived, checkPort)},
 		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", serverAddress(), port), `{"weight":1}`},
 		{"vrrp-instances/web", fmt.Sprintf(`{"interface":"eth0","virtual_router_id":1,"priority":%d,"virtual_addresses":["%s/16"]}`, priority, vip())},
 	} {
