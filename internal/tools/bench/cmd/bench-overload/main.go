@@ -22,7 +22,7 @@ func main() { bench.Main("bench-overload", run) }
 func run(ctx context.Context) (status int, err error) {
 	agent := flag.String("agent", filepath.Join("bin", "lvs-agent-memoryipvs"), "the agent's program")
 	duration := flag.Duration("duration", 30*time.Second, "how long the overload lasts")
-	parts := bench.PartsFlag("overload", []string{"sync"}, []string{"sync"})
+	parts := bench.PartsFlag("overload", []string{"sync", "api"}, []string{"sync", "api"})
 	flag.Parse()
 
 	wanted, err := parts.Wanted()
@@ -43,8 +43,8 @@ func run(ctx context.Context) (status int, err error) {
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
-	return parts.Measure(ctx, wanted, func(ctx context.Context, _ string, r *bench.Report) (err error) {
-		var p pair
+	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) (err error) {
+		p := pair{derived: part == "api"}
 		if p.Pair, err = bench.NewPair(ctx, program, dir); err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/net/ipv4"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
@@ -29,7 +30,11 @@ const (
 var vip, server = netip.MustParseAddr("198.18.1.1"), netip.MustParseAddr("198.18.0.21")
 
 // pair has a service with source NAT and connection sync. D1 has the VIP.
-type pair struct{ *fixture.Pair }
+type pair struct {
+	*fixture.Pair
+	// derived makes the sync take the API instead of multicast.
+	derived bool
+}
 
 func (p pair) start(ctx context.Context) error {
 	const settleTime = 5 * time.Second
@@ -38,12 +43,12 @@ func (p pair) start(ctx context.Context) error {
 	}
 	return errors.Join(
 		p.D1.Host.IP(ctx, "route add 224.0.0.0/4 dev eth0"),
-		configure(ctx, p.D1, p.D2, 150),
-		configure(ctx, p.D2, p.D1, 100),
+		p.configure(ctx, p.D1, p.D2, 150),
+		p.configure(ctx, p.D2, p.D1, 100),
 		lab.Sleep(ctx, settleTime))
 }
 
-func configure(ctx context.Context, d, partner *director.Director, priority int) error {
+func (p pair) configure(ctx context.Context, d, partner *director.Director, priority int) error {
 	if err := d.Start(ctx); err != nil {
 		return err
 	}
@@ -51,10 +56,16 @@ func configure(ctx context.Context, d, partner *director.Director, priority int)
 		return err
 	}
 
+	sync := `,"connection_sync":{"interface":"eth0"}`
+	if p.derived {
+		sync = ""
+	}
+
 	for _, put := range [][2]string{
-		{"ipvs-settings", `{"sysctls":{"ip_forward":true},"connection_sync":{"interface":"eth0"}}`},
+		{"ipvs-settings", `{"sysctls":{"ip_forward":true}` + sync + `}`},
 		{"virtual-servers/web", fmt.Sprintf(
-			`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":"nat","source_nat":{},"health_check":{"tcp":{}}}`, vip, port)},
+			`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":"nat","source_nat":{},"health_check":{"tcp":{}},`+
+				`"recommended":%t}`, vip, port, p.derived)},
 		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", server, port), `{"weight":1}`},
 		{"vrrp-instances/web", fmt.Sprintf(
 			`{"interface":"eth0","virtual_router_id":1,"priority":%d,"advertisement_interval":"%s","virtual_addresses":["%s/16"]}`,
@@ -75,7 +86,7 @@ func (p pair) countBehind(ctx context.Context) (behind int, _ error) {
 		if err != nil || code != http.StatusOK {
 			return 0, errors.Join(fmt.Errorf("read the status of %s: %d", d.Host.Name(), code), err)
 		}
-		if strings.Contains(status, string(spec.WarningSyncBehind)) {
+		if strings.Contains(status, string(spec.WarningSyncBehind)) || strings.Contains(status, string(spec.WarningSyncImpaired)) {
 			behind++
 		}
 	}
@@ -84,9 +95,17 @@ func (p pair) countBehind(ctx context.Context) (behind int, _ error) {
 
 // flood reports new connections from D1 as fast as it can, until the context is done.
 func (p pair) flood(ctx context.Context) (connections int, err error) {
+	var from *net.UDPAddr
+	to, syncID := &net.UDPAddr{IP: net.IPv4(224, 0, 0, 81), Port: 8848}, byte(0)
+	if p.derived {
+		// The kernel sends multicast from this address on the loopback interface.
+		master, _ := ipvs.LoopbackDaemons()
+		from, to.Port, syncID = &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)}, int(master.Port), master.ID
+	}
+
 	var group *net.UDPConn
 	err = p.D1.Host.Do(func() (err error) {
-		group, err = net.DialUDP("udp4", nil, &net.UDPAddr{IP: net.IPv4(224, 0, 0, 81), Port: 8848})
+		group, err = net.DialUDP("udp4", from, to)
 		return err
 	})
 	if err != nil {
@@ -101,7 +120,7 @@ func (p pair) flood(ctx context.Context) (connections int, err error) {
 
 	const perMessage = 40
 	for m := []byte(nil); ctx.Err() == nil && err == nil; {
-		m = append(m[:0], 0, 0, 0, 0, perMessage, 1, 0, 0)
+		m = append(m[:0], 0, syncID, 0, 0, perMessage, 1, 0, 0)
 		for range perMessage {
 			m = appendRecord(m, connections)
 			connections++
