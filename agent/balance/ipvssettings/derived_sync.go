@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/netip"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
@@ -47,7 +48,14 @@ func (r *Reconciler) convergeDerived(ctx context.Context, needed bool, actual se
 		state.Obstacle = obstacleToDerived(actual)
 	}
 
+	// The master daemon keeps the source address that the kernel has chosen at its start, and cannot send without it. The
+	// obstacle also ends the session, so that the next one reads the connections that were not reported.
 	current := actual.derived
+	if master := current.master; master != nil && r.Machine.SendsFromLostAddress(netip.AddrPortFrom(master.Group, master.Port)) {
+		state.Obstacle = "the sync daemons are restarting, because the host's address has changed"
+		defer r.Trigger()
+	}
+
 	if needed && state.Obstacle == "" {
 		if err := r.startDerived(ctx, &current); err != nil {
 			state.Obstacle = "the kernel's sync daemons do not start: " + err.Error()

@@ -74,6 +74,9 @@ func (m *FakeMachine) AdvertisedRoutes() ([]string, error) {
 	return m.routes, nil
 }
 
+// SendsFromLostAddress is always false.
+func (*FakeMachine) SendsFromLostAddress(netip.AddrPort) bool { return false }
+
 // AdvertiseRoute gives the host an IPv6 default route from router advertisements, and sets accept_ra of the interface.
 func (m *FakeMachine) AdvertiseRoute(name string, acceptRA int) {
 	m.mu.Lock()

@@ -7,9 +7,11 @@ import (
 	"net"
 	"net/netip"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/prometheus/procfs"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
@@ -26,6 +28,8 @@ type Machine interface {
 	Interface(name string) (Interface, error)
 	// AdvertisedRoutes returns the interfaces whose IPv6 default route comes from router advertisements.
 	AdvertisedRoutes() ([]string, error)
+	// SendsFromLostAddress reports whether a UDP socket is connected to an endpoint from an address that the host no longer has.
+	SendsFromLostAddress(to netip.AddrPort) bool
 }
 
 // Interface is a network interface at one moment.
@@ -141,3 +145,22 @@ func (LocalMachine) Identity() (string, error) {
 }
 
 func absent(err error) bool { return errors.Is(err, fs.ErrNotExist) }
+
+// SendsFromLostAddress implements Machine. It is false if the sockets or the addresses cannot be read.
+func (LocalMachine) SendsFromLostAddress(to netip.AddrPort) bool {
+	proc, err := procfs.NewDefaultFS()
+	if err != nil {
+		return false
+	}
+
+	sockets, _ := proc.NetUDP()
+	for _, s := range sockets {
+		if !s.RemAddr.Equal(to.Addr().AsSlice()) || s.RemPort != uint64(to.Port()) || s.LocalAddr.IsUnspecified() {
+			continue
+		}
+
+		addresses, err := netlink.AddrList(nil, netlink.FAMILY_V4)
+		return err == nil && !slices.ContainsFunc(addresses, func(a netlink.Addr) bool { return a.IP.Equal(s.LocalAddr) })
+	}
+	return false
+}

@@ -320,3 +320,5 @@ func echo(l net.Listener) {
 		}()
 	}
 }
+
+func (machine) SendsFromLostAddress(netip.AddrPort) bool { return false }

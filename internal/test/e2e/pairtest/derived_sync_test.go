@@ -219,3 +219,23 @@ func newCheckedPair(t *testing.T, settings string) *syncedPair {
 	p.wantActive(t, p.D1, p.D2)
 	return p
 }
+
+// The kernel's master daemon sends from the first address that it finds, which is on the loopback interface if that has one.
+func TestDerivedSyncOutlivesTheAddressOfItsDaemon(t *testing.T) {
+	testmark.Long(t)
+	p := newCheckedPair(t, `{"connection_sync":{"interface":"eth0"}}`)
+	mustRun(t, p.D1.Host, "ip address add 198.51.100.1/32 dev lo")
+	for _, d := range p.Directors {
+		put(t, d, "/v1/ipvs-settings", `{}`)
+	}
+	first := p.openIdle(t)
+	wantConnections(t, p.D2, len(first))
+
+	mustRun(t, p.D1.Host, "ip address del 198.51.100.1/32 dev lo")
+	second := p.openIdle(t)
+	put(t, p.D1, "/v1/ipvs-settings", `{}`) // in place of the periodic comparison
+	wantConnections(t, p.D2, len(first)+len(second))
+
+	third := p.openIdle(t)
+	wantConnections(t, p.D2, len(first)+len(second)+len(third))
+}
