@@ -1,6 +1,7 @@
 package connsync
 
 import (
+	"bytes"
 	"encoding/binary"
 	"hash/maphash"
 	"iter"
@@ -77,12 +78,28 @@ func (r record) mayBeTranslated() bool {
 	return !r.isTemplate() && r.uint32At(flagsAt)&methodMask == methodNAT
 }
 
+// The endpoints of a record, in their order.
+const clientEndpoint, virtualEndpoint, serverEndpoint = 0, 1, 2
+
+func (r record) endpoint(i int) netip.AddrPort {
+	address, _ := netip.AddrFromSlice(r.address(i))
+	return netip.AddrPortFrom(address, r.port(i))
+}
+
+func (r record) address(i int) []byte { return r[addressesAt+i*r.addressSize():][:r.addressSize()] }
+
+func (r record) port(i int) uint16 { return r.uint16At(portsAt + 2*i) }
+
 func (r record) endpoints() (client, virtual, server netip.AddrPort) {
-	at := func(i int) netip.AddrPort {
-		address, _ := netip.AddrFromSlice(r[addressesAt+i*r.addressSize():][:r.addressSize()])
-		return netip.AddrPortFrom(address, r.uint16At(portsAt+2*i))
-	}
-	return at(0), at(1), at(2)
+	return r.endpoint(clientEndpoint), r.endpoint(virtualEndpoint), r.endpoint(serverEndpoint)
+}
+
+// hasServiceOf reports whether two records agree in everything that selects a service.
+func (r record) hasServiceOf(other record) bool {
+	return r.protocol() == other.protocol() &&
+		r.port(virtualEndpoint) == other.port(virtualEndpoint) &&
+		r.uint32At(markAt) == other.uint32At(markAt) &&
+		bytes.Equal(r.address(virtualEndpoint), other.address(virtualEndpoint))
 }
 
 func (r record) isDatagramFlow() bool { return r.protocol() == unix.IPPROTO_UDP && !r.isTemplate() }

@@ -214,7 +214,7 @@ func (s *services) anyTranslated(servers map[serverKey]bool) bool {
 
 // serviceOf finds the service of a record in the order of the kernel's ip_vs_service_find. The caller must hold mu.
 func (s *services) serviceOf(r record) (_ ipvs.ServiceKey, found bool) {
-	_, virtual, _ := r.endpoints()
+	virtual := r.endpoint(virtualEndpoint)
 	onPort := func(port uint16) ipvs.ServiceKey {
 		return ipvs.AddressKey(ipvs.Protocol(r.protocol()), netip.AddrPortFrom(virtual.Addr(), port))
 	}
@@ -243,28 +243,45 @@ func (s *services) has(key ipvs.ServiceKey) bool {
 // goesTo reports whether the server of a record passes a test. The caller must hold mu.
 func (s *services) goesTo(r record, test func(serverKey) bool) bool {
 	service, found := s.serviceOf(r)
-	if !found {
-		return false
-	}
-
-	// A server may take all ports, and FTP's data connections have other ports than their service.
-	_, _, server := r.endpoints()
-	onPort := func(port uint16) bool { return test(serverKey{service, netip.AddrPortFrom(server.Addr(), port)}) }
-	return onPort(server.Port()) || onPort(0) || service.Address.Port() == ftpPort && onPort(ftpPort)
+	return found && hasServer(service, r, func(address netip.AddrPort) bool { return test(serverKey{service, address}) })
 }
 
-// covers reports whether a record belongs to a covered service. The caller must hold mu.
-func (s *services) covers(r record) bool {
-	service, found := s.serviceOf(r)
-	return found && s.covered[service]
+// hasServer reports whether one of the real servers that a record can belong to passes a test.
+func hasServer(service ipvs.ServiceKey, r record, test func(netip.AddrPort) bool) bool {
+	// A server may take all ports, and FTP's data connections have other ports than their service.
+	server := r.endpoint(serverEndpoint)
+	onPort := func(port uint16) bool { return test(netip.AddrPortFrom(server.Addr(), port)) }
+	return test(server) || onPort(0) || service.Address.Port() == ftpPort && onPort(ftpPort)
+}
+
+// filter decides about the records of one message, while services.mu is held. Consecutive records often have the same service, so
+// it remembers the last one.
+type filter struct {
+	services *services
+
+	last      record
+	service   ipvs.ServiceKey
+	isCovered bool
+	inTable   map[netip.AddrPort]ipvs.Destination
+}
+
+// covers reports whether a record belongs to a covered service.
+func (f *filter) covers(r record) bool {
+	if f.last == nil || !r.hasServiceOf(f.last) {
+		var found bool
+		f.service, found = f.services.serviceOf(r)
+		f.isCovered, f.inTable = found && f.services.covered[f.service], f.services.inTable[f.service]
+		f.last = r
+	}
+	return f.isCovered
 }
 
 // mayFeed reports whether derived sync may give a record to the kernel. A connection whose server is not in the table would stay
-// unbound: with a tunnel it drops every packet, and otherwise it forwards them even to a fenced server. The caller must hold mu.
-func (s *services) mayFeed(r record) bool {
-	return s.goesTo(r, func(server serverKey) bool {
-		_, inTable := s.inTable[server.service][server.address]
-		return inTable && s.covered[server.service]
+// unbound: with a tunnel it drops every packet, and otherwise it forwards them even to a fenced server.
+func (f *filter) mayFeed(r record) bool {
+	return f.covers(r) && hasServer(f.service, r, func(address netip.AddrPort) bool {
+		_, inTable := f.inTable[address]
+		return inTable
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
@@ -158,7 +159,12 @@ func (o options) count(ctx context.Context, p *pair, w workload, n size, to neti
 // checkCopies is the control: the work that was counted has given the backup all that it should have, and nothing else.
 func (p *pair) checkCopies(open int) error {
 	// The kernel delays a sync message that is not full.
-	const delayed = 50
+	delayed := 50
+	if p.derived && p.program == bench.Agent {
+		const recordSize = 36
+		master, _ := ipvs.LoopbackDaemons()
+		delayed = int(master.MaxLength) / recordSize
+	}
 
 	tables := map[string]bool{"ip_vs_conn": p.syncs()}
 	if p.sourceNAT {
