@@ -94,9 +94,6 @@ func (c *configuration) meet(r *router, need serving.Requirement) {
 	if need.NeedsAgents {
 		need.Value = "var.migrating ? null : " + need.Value
 	}
-	if need.Code == spec.WarningNoConnectionSync && !r.hasOneInterface(len(c.directors)) {
-		need.Decision = "and add interfaces for the directors that use another one"
-	}
 
 	switch {
 	case need.Decision != "":
@@ -113,16 +110,6 @@ func (c *configuration) meet(r *router, need serving.Requirement) {
 		}
 		c.recommended.set(need.Attribute, expression(need.Value))
 	}
-}
-
-// hasOneInterface reports whether all directors are members, on interfaces with the same name.
-func (r *router) hasOneInterface(directors int) bool {
-	for _, m := range r.members {
-		if m.Interface != r.Interface {
-			return false
-		}
-	}
-	return len(r.members) == directors
 }
 
 // desired returns the objects of all directors, without real servers. An instance has its highest priority, which reveals an
@@ -143,7 +130,9 @@ func (c *configuration) desired() spec.Desired {
 		d.VRRPInstances[r.name] = v
 	}
 	for _, b := range c.services {
-		d.VirtualServers[b.name] = b.VirtualServer
+		v := b.VirtualServer
+		v.Recommended = true // the output omits it, which is true for the provider
+		d.VirtualServers[b.name] = v
 	}
 	for _, s := range c.scripts {
 		d.CheckScripts[s.name] = s.CheckScript

@@ -47,3 +47,22 @@ func TestStaticNetworkIsFound(t *testing.T) {
 		}
 	}
 }
+
+func TestRecommendedAddsNoMulticastSync(t *testing.T) {
+	t.Parallel()
+	services := 0
+	for name, inputs := range samples(t) {
+		result, err := ConvertRecommended(inputs)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		services += strings.Count(result.Main, `resource "lvs_virtual_server"`)
+		if strings.Contains(result.Main, "connection_sync = var.migrating") || strings.Contains(result.Main, "  recommended ") {
+			t.Errorf("%s: the default provides sync:\n%s", name, result.Main)
+		}
+	}
+	if services == 0 {
+		t.Error("no sample has a virtual server")
+	}
+}

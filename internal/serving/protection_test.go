@@ -22,6 +22,7 @@ func TestUnprotected(t *testing.T) {
 		"nothing set":       {st.State(spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: unchecked}), "[no_connection_sync port_reuse no_health_check]"},
 		"everything set":    {st.State(checked, settings(`"connection_sync":{"interface":"eth0"},"sysctls":{"expire_nodest_conn":true}`)), "[]"},
 		"a deliberate no":   {st.State(checked, settings(`"sysctls":{"expire_nodest_conn":false}`)), "[no_connection_sync]"},
+		"recommended":       {st.State(st.Web(`"health_check":{"tcp":{}},"recommended":true`)), "[port_reuse]"},
 		"one server of UDP": {st.State(st.Web(`"protocol":"udp"`), st.Delete(2)), "[port_reuse]"},
 		"another VIP":       {st.State(checked, st.Instance("vi", 101)), "[]"},
 		"a bare VIP":        {st.With(spec.Desired{}, st.Instance("vi", 100)), "[no_tracker]"},

@@ -1,7 +1,6 @@
 package serving
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ const (
 // The resources that a Requirement can apply to.
 const (
 	InstanceResource = "lvs_vrrp_instance"
+	ServiceResource  = "lvs_virtual_server"
 	SettingsResource = "lvs_ipvs_settings"
 )
 
@@ -41,6 +41,9 @@ type Requirement struct {
 func (r Requirement) Place() string {
 	if r.Tracker != "" {
 		return "the entry " + r.Tracker + " of track_scripts"
+	}
+	if r.Resource == ServiceResource {
+		return "each " + r.Resource + " on the VIPs"
 	}
 	return r.Resource
 }
@@ -115,13 +118,11 @@ func unmetBasics(d spec.Desired, instance string) (all []Requirement) {
 		settings = *d.IPVSSettings
 	}
 
-	if v := d.VRRPInstances[instance]; hasUnsyncedConnections && settings.ConnectionSync == nil {
+	if hasUnsyncedConnections && settings.ConnectionSync == nil {
 		all = append(all, Requirement{
 			Code:     spec.WarningNoConnectionSync,
 			Risk:     "open connections break at a failover",
-			Resource: SettingsResource, Attribute: "connection_sync",
-			Value:       fmt.Sprintf("{ interface = %q, sync_id = %d }", v.Interface, v.VirtualRouterID),
-			NeedsAgents: true,
+			Resource: ServiceResource, Attribute: "recommended", Value: "true",
 		})
 	}
 

@@ -9,6 +9,13 @@ type DerivedSyncState struct {
 	Reason   string   `json:"reason" doc:"why it is derived, or why it cannot work"`
 }
 
+// Receives reports whether a director gets the connections of a partner. s is nil if no virtual server needs that.
+func (s *DerivedSyncState) Receives() bool { return s != nil && len(s.Partners) > 0 }
+
+// TracksConnections reports whether the kernel keeps connections for a service. one_packet applies only to UDP, and a firewall mark
+// can match other protocols too.
+func (v VirtualServer) TracksConnections() bool { return !v.OnePacket || v.FirewallMark != 0 }
+
 // DerivesSync returns a test for the virtual servers whose connections are synced over the agents' API: the recommended ones on a
 // VRRP instance. An explicit connection sync covers all services, and replaces that.
 func (d Desired) DerivesSync() func(VirtualServer) bool {
@@ -20,9 +27,7 @@ func (d Desired) DerivesSync() func(VirtualServer) bool {
 	return func(v VirtualServer) bool {
 		mayMatchAnyVIP := v.FirewallMark != 0 && len(d.VRRPInstances) > 0
 		isOnInstance := vips[v.Address] || v.Follow != "" || mayMatchAnyVIP
-
-		// The kernel keeps no connection for a service with one_packet.
-		return v.Recommended && isOnInstance && !v.OnePacket
+		return v.Recommended && isOnInstance && v.TracksConnections()
 	}
 }
 
