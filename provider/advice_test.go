@@ -27,17 +27,24 @@ resource "lvs_virtual_server" "web" {
   address           = "192.0.2.100"
   port              = 80
   forwarding_method = "dr"
+  %s
 }
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
   %s
 }`
-	const line = `connection_sync = { interface = "eth0", sync_id = 51 }`
+	const plain, line = "recommended = false", "recommended = true"
 	for _, test := range []struct {
-		instance, settings string
-		advised            bool
-	}{{"", "", true}, {`meant = ["no_connection_sync"]`, "", false}, {"", line, false}} {
-		w.write(t, "pair.tf", fmt.Sprintf(pair, test.instance, test.settings))
+		instance, service, settings string
+		advised                     bool
+	}{
+		{service: plain, advised: true},
+		{service: plain, instance: `meant = ["no_connection_sync"]`},
+		{service: plain, settings: `connection_sync = { interface = "eth0", sync_id = 51 }`},
+		{service: line},
+		{},
+	} {
+		w.write(t, "pair.tf", fmt.Sprintf(pair, test.instance, test.service, test.settings))
 		if output, status := w.terraform(t, "apply", "-auto-approve"); status != 0 {
 			t.Fatal(output)
 		}
@@ -64,6 +71,7 @@ resource "lvs_virtual_server" "web" {
   address           = "192.0.2.100"
   port              = 80
   forwarding_method = "dr"
+  recommended       = false
   #service
 }
 resource "lvs_real_server" "web" {
@@ -119,6 +127,7 @@ func TestAdviceDescribesThePlannedState(t *testing.T) {
 		"no change":                         {site(), site(), all},
 		"no change of a VIP":                {vip(""), vip(""), "no_tracker"},
 		"a health check fixes it":           {site(), site("#service", checked), ofInstance},
+		"the default fixes it":              {site(), site("recommended       = false", ""), "no_health_check port_reuse"},
 		"a tracker fixes it":                {vip(""), vip(`track_interfaces = { eth0 = {} }`), ""},
 		"new settings fix it":               {site(), protected, ""},
 		"the plan removes the health check": {protected, site("#settings", protectingSettings("")), "no_health_check"},

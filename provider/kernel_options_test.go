@@ -90,6 +90,7 @@ resource "lvs_real_server" "test" {
 		want, wantServer := spec.DefaultVirtualServer(), spec.DefaultRealServer()
 		want.Address, want.Port, want.Protocol, want.ForwardingMethod = addressOf(
 			"192.0.2.100"), 5060, spec.UDP, spec.DirectRouting
+		want.Recommended = true
 		service(&want)
 		change(&wantServer)
 		return func() {

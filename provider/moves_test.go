@@ -19,6 +19,7 @@ var moves = flags.Int("moves", 9, "how many random changes of a configuration Te
 type layout struct {
 	service string // name of the virtual server
 	early   bool   // create_before_destroy
+	plain   bool   // recommended = false
 	form    string // how the servers are written: for_each, count or group
 	suffix  int    // of the keys
 	servers []int  // last bytes of the servers' addresses
@@ -45,9 +46,10 @@ resource "lvs_virtual_server" "web" {
   address           = "192.0.2.100"
   port              = 80
   forwarding_method = "dr"
+  recommended       = %t
   %s
 }
-`, strings.Join(servers, ", "), l.suffix, l.service, lifecycle)
+`, strings.Join(servers, ", "), l.suffix, l.service, !l.plain, lifecycle)
 	service := fmt.Sprintf("lvs_virtual_server.web[\"s%d\"].name", l.suffix)
 	if l.form == "group" {
 		return config + fmt.Sprintf(`resource "lvs_real_server_group" "web" {

@@ -58,6 +58,7 @@ func (o objectCase) afterUpdateFailedOnD2() resource.ConfigPlanChecks {
 func objectCases() map[string]objectCase {
 	service := spec.DefaultVirtualServer()
 	service.Address, service.Port, service.ForwardingMethod = addressOf("192.0.2.100"), 80, spec.DirectRouting
+	service.Recommended = true
 	serviceUpdated, serviceChanged := service, service
 	serviceUpdated.Scheduler, serviceChanged.Scheduler = "sh", "rr"
 

@@ -28,7 +28,9 @@ func TestPlanWarnsOnlyOfWhatARefactoringLoses(t *testing.T) {
 	t.Parallel()
 	directors, w, apply := tolerantPair(t)
 	w.write(t, "pair.tf", pairInstance+pairSettings)
-	apply(twoServers())
+	syncedOnlyBySettings := twoServers()
+	syncedOnlyBySettings.plain = true
+	apply(syncedOnlyBySettings)
 	makeActive(directors, "d1")
 	for _, d := range directors {
 		d.setConnections(map[string]uint64{"192.0.2.21:80": 0, "192.0.2.22:80": 0})

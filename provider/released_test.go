@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/released"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 )
 
 // testdata/released has configurations of earlier releases, with the state that real Terraform and the provider of that
@@ -101,7 +104,10 @@ func (d *testDirector) restore(o directorObjects) {
 // sees them, and no director knows the timeouts of operations, so one update has to store them again.
 var withFormerTimeouts = []string{"testdata/released/0.9.0/deprecated", "testdata/released/6bde822/lvs_ipvs_settings"}
 
-// Configurations and states of released versions need no change.
+// withUnrecordedSecret configures a password that its releasedDirectors lacks, so an update adds it.
+const withUnrecordedSecret = "testdata/released/6bde822/health-checks"
+
+// Configurations and states of released versions need no edit, and plan nothing after their one-time updates.
 func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	forksTerraform(t)
 	t.Parallel()
@@ -127,9 +133,7 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 			}
 			w := terraformWorkspace(t, directory, block)
 			w.write(t, "terraform.tfstate", string(state))
-			if slices.Contains(withFormerTimeouts, directory) {
-				wantUpdateOfOnlyTheState(t, w, directors)
-			}
+			wantOneTimeUpdates(t, w, directors, directory)
 			if output := w.must(t, "plan"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the plan says:\n%s", output)
 			}
@@ -137,24 +141,64 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	}
 }
 
-// wantUpdateOfOnlyTheState applies an update of lvs_ipvs_settings, after which the directors have the same specs and secrets.
-func wantUpdateOfOnlyTheState(t *testing.T, w workspace, directors map[string]*testDirector) {
+// wantOneTimeUpdates applies an update of each virtual server, and one of lvs_ipvs_settings if its state has former timeouts. The
+// directors then have the same specs and secrets, except that the virtual servers are recommended.
+func wantOneTimeUpdates(t *testing.T, w workspace, directors map[string]*testDirector, directory string) {
 	t.Helper()
 	specs := func() releasedObjects {
 		all := releasedObjects{}
 		for name, d := range directors {
 			objects := d.objects()
 			objects.Ownerships = nil // the first release had none
+			objects.VirtualServers = maps.Clone(objects.VirtualServers)
 			all[name] = objects
 		}
 		return all
 	}
 
-	before, err := spec.EncodeWithSecrets(specs())
-	wantPhrases(t, w.must(t, "apply", "-auto-approve"), "lvs_ipvs_settings.all will be updated", "0 added, 1 changed, 0 destroyed")
-	after, errAfter := spec.EncodeWithSecrets(specs())
-	if err := errors.Join(err, errAfter); err != nil || !bytes.Equal(before, after) {
-		t.Errorf("the directors had\n%s\nand now have\n%s\n%v", before, after, err)
+	expected, services := specs(), map[string]bool{}
+	for _, objects := range expected {
+		for name, v := range objects.VirtualServers {
+			v.Recommended, services[name] = true, true
+			objects.VirtualServers[name] = v
+		}
+	}
+	updates := len(services)
+	if slices.Contains(withFormerTimeouts, directory) {
+		updates++
+	}
+	if updates == 0 {
+		return
+	}
+
+	encode := spec.EncodeWithSecrets
+	if directory == withUnrecordedSecret {
+		encode = spec.Encode
+	}
+	want, err := encode(expected)
+
+	output := w.must(t, "apply", "-auto-approve")
+	wantPhrases(t, output, fmt.Sprintf("0 added, %d changed, 0 destroyed", updates))
+	wantOnlyRecommendedPlanned(t, output, len(services))
+
+	got, errGot := encode(specs())
+	if err := errors.Join(err, errGot); err != nil || !bytes.Equal(want, got) {
+		t.Errorf("the directors have\n%s\nwant\n%s\n%v", got, want, err)
+	}
+}
+
+// wantOnlyRecommendedPlanned checks that an output turns recommended on for some virtual servers, and explains that once.
+func wantOnlyRecommendedPlanned(t *testing.T, output string, services int) {
+	t.Helper()
+	text := strings.Join(strings.Fields(output), " ")
+	updates, explanations := strings.Count(text, "~ recommended = false -> true"), strings.Count(text, explainsRecommended)
+
+	// Some configurations have no real servers, so their services are down before the update too.
+	isCostOfUpdate := func(title string) bool { return title != "" && !strings.HasSuffix(title, " Is Down") }
+	isAlarming := slices.ContainsFunc(strings.Split(costsOf(output), "; "), isCostOfUpdate) || strings.Contains(text, placement.Drifted)
+
+	if updates != services || explanations != min(services, 1) || isAlarming {
+		t.Errorf("want %d plain updates with one explanation:\n%s", services, output)
 	}
 }
 

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"bytes"
 	"io"
 	"maps"
 	"net/http"
@@ -37,6 +38,24 @@ func TestOlderAgentWithoutAnAttributeIsNamedAtPlan(t *testing.T) {
 		`{"type":"about:blank","status":400,"detail":"rise: unknown field","errors":[{"pointer":"/rise","detail":"unknown field: the object has command"}]}`))
 	wantRejection(t, providerBlock(directors)+goodScript, "On d2: unknown field: the object has command. "+otherVersion)
 	wantNoWrites(t, directors)
+}
+
+func TestAgentWithoutRecommendedNeedsAnUpgradeOrFalse(t *testing.T) {
+	t.Parallel()
+	directors := newDirectors(t, "d1", "d2")
+	reject := failRequests("PUT", http.StatusBadRequest,
+		`{"type":"about:blank","status":400,"detail":"recommended: unknown field","errors":[{"pointer":"/recommended","detail":"unknown field"}]}`)
+	directors["d2"].setFault(func(w http.ResponseWriter, r *http.Request) bool {
+		body, _ := io.ReadAll(r.Body) // the handler rejects a truncated one
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		return bytes.Contains(body, []byte(`"recommended"`)) && reject(w, r)
+	})
+
+	wantRejection(t, providerBlock(directors)+bareServiceWith(""),
+		"On d2: the agent is too old for recommended, which defaults to true: upgrade lvs-agent on that director first, or set recommended = false")
+	wantNoWrites(t, directors)
+
+	runSteps(t, resource.TestStep{Config: providerBlock(directors) + bareServiceWith("recommended = false")})
 }
 
 func TestOlderAgentWithoutARouteIsNamedAtPlan(t *testing.T) {

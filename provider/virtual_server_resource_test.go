@@ -138,3 +138,41 @@ func TestDirectorRemovedFromTheProviderIsAWarning(t *testing.T) {
 		t.Error("it did not stay on d2")
 	}
 }
+
+const explainsRecommended = "Virtual Servers Get the Recommended Settings"
+
+// bareServiceWith returns a virtual server with one more line.
+func bareServiceWith(line string) string {
+	return fmt.Sprintf(`
+resource "lvs_virtual_server" "test" {
+  name              = "web"
+  address           = "192.0.2.100"
+  port              = 80
+  forwarding_method = "dr"
+  %s
+}`, line)
+}
+
+func TestRecommendedIsSetChangedAndImported(t *testing.T) {
+	t.Parallel()
+	const address = "lvs_virtual_server.test"
+	directors := newDirectors(t, "d1", "d2")
+	applied := func(line string, want bool) resource.TestStep {
+		return resource.TestStep{
+			Config: providerBlock(directors) + bareServiceWith(line),
+			PostApplyFunc: func() {
+				for name, d := range directors {
+					if got := d.store.Desired().VirtualServers["web"].Recommended; got != want {
+						t.Errorf("with %q, %s has recommended = %t", line, name, got)
+					}
+				}
+			},
+		}
+	}
+	imported := resource.TestStep{
+		ResourceName: address, ImportState: true, ImportStateId: "web",
+		ImportStateVerify: true, ImportStateVerifyIdentifierAttribute: "name",
+	}
+
+	runSteps(t, applied("", true), imported, applied("recommended = false", false), imported, applied("recommended = true", true))
+}

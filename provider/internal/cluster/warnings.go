@@ -19,8 +19,7 @@ func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Dire
 
 	for _, d := range directors {
 		for _, w := range d.warnings() {
-			// A correct apply causes this one for a moment. Its deletes report the references that stay.
-			if w.Code == spec.WarningMissingReference && c.HasWritten() {
+			if isMomentaryInApply(w.Code) && c.HasWritten() {
 				continue
 			}
 			c.warnOnce(diags, "Director Reports a Warning", fmt.Sprintf("director %s: %s", d.Name, w.Paragraph()))
@@ -32,6 +31,12 @@ func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Dire
 			c.warnOnce(diags, "CA Certificate Expires", w.String()+".")
 		}
 	}
+}
+
+// isMomentaryInApply reports whether a correct apply causes a warning for a moment. Its deletes report the references that stay
+// missing. Derived sync starts and ends on one director after the other, and the next plan reports a problem that lasts.
+func isMomentaryInApply(code spec.WarningCode) bool {
+	return code == spec.WarningMissingReference || code == spec.WarningSyncUnavailable || code == spec.WarningSyncImpaired
 }
 
 // clientCertificateWarnings warns if the certificate that the provider presents to the director expires soon.

@@ -22,12 +22,19 @@ func TestDirectorsOfDifferentVersionsAreNamed(t *testing.T) {
 	}
 }
 
-// A slow rename must not report its own first half.
-func TestMissingReferenceIsNotPassedOnAfterAWrite(t *testing.T) {
+// An apply must not report its own first half.
+func TestMomentaryWarningIsNotPassedOnAfterAWrite(t *testing.T) {
 	t.Parallel()
+	for _, code := range []spec.WarningCode{spec.WarningMissingReference, spec.WarningSyncUnavailable, spec.WarningSyncImpaired} {
+		wantPassedOnOnlyBeforeAWrite(t, code)
+	}
+}
+
+func wantPassedOnOnlyBeforeAWrite(t *testing.T, code spec.WarningCode) {
+	t.Helper()
 	for _, hasWritten := range []bool{false, true} {
 		d := NewDirector(nil)
-		d.read = &spec.Snapshot{WarningFields: spec.Warnings{{Code: spec.WarningMissingReference}}.Fields()}
+		d.read = &spec.Snapshot{WarningFields: spec.Warnings{{Code: code}}.Fields()}
 		if hasWritten {
 			d.RecordWrite(ObjectID{Kind: spec.KindCheckScript, Key: "old"}, nil)
 		}
@@ -37,7 +44,7 @@ func TestMissingReferenceIsNotPassedOnAfterAWrite(t *testing.T) {
 
 		passedOn := slices.ContainsFunc(diags, func(w diag.Diagnostic) bool { return w.Summary() == "Director Reports a Warning" })
 		if passedOn == hasWritten {
-			t.Errorf("hasWritten = %t: got %v", hasWritten, diags)
+			t.Errorf("%s, hasWritten = %t: got %v", code, hasWritten, diags)
 		}
 	}
 }

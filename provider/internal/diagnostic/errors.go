@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/path"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // FromErrors returns the failures of directors. pointer maps an API field to its location in the configuration.
@@ -28,7 +29,7 @@ func FromErrors(schemaType attr.Type, pointer func(director, field string) strin
 			c.Add(director, path.Empty(), apiErr.Reason()+regressionHint+repetitionHint(apiErr))
 		case ok && len(apiErr.Problem.Errors) > 0:
 			for _, e := range apiErr.Problem.Errors {
-				e.Detail += versionHint(apiErr)
+				e.Detail = fieldDetail(apiErr, e)
 				c.AddField(director, schemaType, pointer(director, e.Pointer), e)
 			}
 		case ok:
@@ -68,6 +69,16 @@ func repetitionHint(apiErr *client.Error) string {
 		return ""
 	}
 	return "\n\nThe provider waited up to " + apiErr.RepeatedFor.String() + " for the trial of this change to pass."
+}
+
+// fieldDetail returns the text for a rejected field. The provider sends recommended by default, so an agent that cannot decode it
+// rejects an attribute that the user has never written.
+func fieldDetail(apiErr *client.Error, e spec.FieldError) string {
+	if apiErr.Problem.Status == http.StatusBadRequest && e.Pointer == "/recommended" {
+		return "the agent is too old for recommended, which defaults to true: upgrade lvs-agent on that director first, " +
+			"or set recommended = false"
+	}
+	return e.Detail + versionHint(apiErr)
 }
 
 // versionHint explains a request that an agent does not understand. A provider sends only what an agent of its own

@@ -49,7 +49,7 @@ func (p *Plan) newDrains() map[string]uint64 {
 
 		// With connection sync, every director counts all connections. Without it, each active one counts its own.
 		status := p.statuses[id.director]
-		unsynced := status != nil && status.IPVSSettings.Backup == nil
+		unsynced := status != nil && !receivesConnections(status, one)
 		countsOwn := unsynced && serving.Carries(one.snapshot, one.name)
 
 		for address, n := range one.released {
@@ -65,6 +65,19 @@ func (p *Plan) newDrains() map[string]uint64 {
 		}
 	}
 	return most
+}
+
+// receivesConnections reports whether a director's counters for a pool include the connections of its partners.
+func receivesConnections(status *spec.Status, of *pool) bool {
+	if status.IPVSSettings.Backup != nil {
+		return true
+	}
+	if !status.DerivedSync.Receives() {
+		return false
+	}
+
+	derivesSync := spec.Desired{VRRPInstances: spec.Specs(of.snapshot.VRRPInstances)}.DerivesSync()
+	return derivesSync(of.snapshot.VirtualServers[of.name].Spec)
 }
 
 // drainWarning reports the servers that leave, if they have connections. Terraform folds warnings with equal

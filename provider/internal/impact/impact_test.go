@@ -159,11 +159,21 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 	type test struct {
 		service            string
 		bothActive, synced bool
+		derived            *spec.DerivedSyncState
 		gap                time.Duration
 		plan               changes
 		want               string
 	}
+	const recommended = `"recommended":true`
+	receiving := &spec.DerivedSyncState{Offered: true, Partners: []string{"other"}}
 	clusterstub.Run(t, map[string]test{
+		"derived sync": {service: recommended, bothActive: true, derived: receiving, plan: changes{destroy(one)},
+			want: "Server web/10.0.0.1:80 With 1 Connection"},
+		"derived sync of another service": {bothActive: true, derived: receiving, plan: changes{destroy(one)},
+			want: "Server web/10.0.0.1:80 With 2 Connections"},
+		"derived sync is unavailable": {service: recommended, bothActive: true, derived: &spec.DerivedSyncState{}, plan: changes{destroy(one)},
+			want: "Server web/10.0.0.1:80 With 2 Connections"},
+
 		"pair":                 {plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
 		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
 		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
@@ -186,6 +196,7 @@ func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
 		web, busy := st.Status(d, st.Alive), spec.RealServerStatus{ActiveConnections: 1, InactiveConnections: 10}
 		web.RealServers["10.0.0.1:80"], web.RealServers["10.0.0.2:80"] = busy, busy
 		status := spec.Status{Version: "test", VirtualServers: map[string]spec.VirtualServerStatus{"web": web}}
+		status.DerivedSync = c.derived
 		if c.synced {
 			status.IPVSSettings.Backup = &spec.SyncDaemon{}
 		}

@@ -29,6 +29,8 @@ type Plan struct {
 	// drained and emptied are the servers and services that were reported.
 	drained, emptied map[string]bool
 	refreshed        bool
+	// explainedRecommended is set once the plan has said what recommended turns on.
+	explainedRecommended bool
 	// losses are those that were not reported yet.
 	losses []Loss
 	// targets has the objects that the plan deletes or refers to.

@@ -68,7 +68,7 @@ func connectionSyncValue(v *spec.ConnectionSync, own map[string]string, prior ty
 }
 
 func connectionSyncAttribute() schema.Attribute {
-	return connectionSyncObject.Single("Enables connection synchronization with the kernel's master and backup sync daemons, so " +
-		"that established connections survive a failover. The kernel does not support it while any real server has a different " +
-		"address family than its virtual server.")
+	return connectionSyncObject.Single("Uses the kernel's multicast sync, so that open connections survive a failover. It replaces the " +
+		"automatic sync of recommended virtual servers. Set it if the peer is keepalived, or for anycast. The kernel does not " +
+		"support it while any real server has a different address family than its virtual server.")
 }

@@ -39,12 +39,23 @@ func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics)
 		}
 
 		endsSync := before.ConnectionSync != nil && after.ConnectionSync == nil
-		canFailOver := served != nil && len(c.Before) > 1
-		if endsSync && canFailOver {
-			diags.AddWarning("IPVS Settings Resource Gives Up Connection Sync", fmt.Sprintf(
-				"Unless another resource in this plan keeps connection_sync, a failover breaks the open connections of virtual server %s.",
-				spec.FirstFew(served)))
+		if canFailOver := len(c.Before) > 1; endsSync && canFailOver {
+			diags.Append(syncLoss(c.Snapshots[director], served)...)
 		}
+	}
+	return diags
+}
+
+// syncLoss warns of the served virtual servers for which no derived sync replaces the configured one.
+func syncLoss(s *spec.Snapshot, served []string) (diags diag.Diagnostics) {
+	withoutSettings := spec.Desired{VRRPInstances: spec.Specs(s.VRRPInstances)}
+	derivesSync := withoutSettings.DerivesSync()
+
+	unsynced := slices.DeleteFunc(served, func(name string) bool { return derivesSync(s.VirtualServers[name].Spec) })
+	if len(unsynced) > 0 {
+		diags.AddWarning("IPVS Settings Resource Gives Up Connection Sync", fmt.Sprintf(
+			"A failover breaks the open connections of virtual server %s, unless another resource in this plan keeps "+
+				"connection_sync, or the virtual server is on a VRRP instance and gets recommended = true.", spec.FirstFew(unsynced)))
 	}
 	return diags
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
@@ -34,6 +35,29 @@ func TestPlanSaysWhichRemovedSysctlsStayOn(t *testing.T) {
 		}
 		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: the plan says %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestRemovingSyncWarnsOnlyIfNoneIsDerived(t *testing.T) {
+	t.Parallel()
+	before := impact.Present[spec.IPVSSettings]{Spec: st.Decode[spec.IPVSSettings](`"connection_sync":{"interface":"eth0"}`)}
+	for name, tt := range map[string]struct {
+		desired spec.Desired
+		warns   bool
+	}{
+		"plain":       {st.State(), true},
+		"recommended": {st.State(st.Web(`"recommended":true`)), false},
+		"on no VIP":   {st.State(st.Web(`"recommended":true`), st.Instance("vi", 101)), true},
+	} {
+		s := st.Snapshot(tt.desired, "vi")
+		diags := settingsImpact(impact.Change[spec.IPVSSettings]{
+			Snapshots: map[string]*spec.Snapshot{"d1": s, "d2": s},
+			Before:    map[string]impact.Present[spec.IPVSSettings]{"d1": before, "d2": before},
+			Known:     func(...string) bool { return true },
+		})
+		if (len(diags) > 0) != tt.warns {
+			t.Errorf("%s: the plan says %v", name, diags)
 		}
 	}
 }

@@ -196,10 +196,8 @@ func failoverEffects(c change, active string) (text string) {
 		text = fmt.Sprintf(" The instances of sync_group %q move only together.", group)
 	}
 
-	s := c.Snapshots[active]
-	syncsConnections := s.IPVSSettings != nil && s.IPVSSettings.Spec.ConnectionSync != nil
-	if len(s.VirtualServers) > 0 && !syncsConnections {
-		text += " Without connection_sync, open connections can break."
+	if serving.HasUnsyncedConnections(c.Snapshots[active], c.Before[active].Key) {
+		text += " Without connection sync, open connections can break."
 	}
 	return text + drainEffect(c, active)
 }

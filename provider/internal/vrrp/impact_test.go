@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
 
@@ -110,6 +111,32 @@ func TestOnlyAPreemptionWaitsForTheBackup(t *testing.T) {
 	for _, text := range []string{"only when it is ready", "lvs-agent failover web on d1", "failover --undo web"} {
 		if !strings.Contains(stays, text) || strings.Contains(leaves, text) {
 			t.Errorf("want %q only in the first of:\n%s\n%s", text, stays, leaves)
+		}
+	}
+}
+
+func TestAMoveWarnsOnlyOfUnsyncedConnections(t *testing.T) {
+	recommended, receiving := st.Web(`"recommended":true`), &spec.DerivedSyncState{Offered: true, Partners: []string{"d2"}}
+	multicast := spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey,
+		Value: st.Decode[spec.IPVSSettings](`"connection_sync":{"interface":"eth0"}`)}
+
+	for name, test := range map[string]struct {
+		desired spec.Desired
+		derived *spec.DerivedSyncState
+		warns   bool
+	}{
+		"plain":                {st.State(), nil, true},
+		"configured":           {st.State(multicast), nil, false},
+		"derived":              {st.State(recommended), receiving, false},
+		"derived for another":  {st.State(), receiving, true},
+		"derived, unavailable": {st.State(recommended), &spec.DerivedSyncState{}, true},
+		"on another VIP":       {st.State(st.Instance("vi", 101)), nil, false},
+	} {
+		s := st.Snapshot(test.desired, "vi")
+		s.DerivedSync = test.derived
+		c := change{Snapshots: map[string]*spec.Snapshot{"d1": s}, Before: map[string]impact.Present[spec.VRRPInstance]{"d1": {Key: "vi"}}}
+		if got := failoverEffects(c, "d1"); strings.Contains(got, "can break") != test.warns {
+			t.Errorf("%s: got %q", name, got)
 		}
 	}
 }

@@ -163,7 +163,7 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningLoneSyncGroup:        "no other instance is in the `sync_group`",
 	spec.WarningNotRedundant:         "no second director can serve the VIPs",
 	spec.WarningUnconfirmed:          "no backup director can test a change by connecting to the VIP",
-	spec.WarningNoConnectionSync:     "open connections break at a failover",
+	spec.WarningNoConnectionSync:     "a virtual server has neither `recommended` nor `connection_sync`, so its connections break at a failover",
 	spec.WarningPortReuse:            "`expire_nodest_conn` is not set",
 	spec.WarningNoTracker:            "nothing checks the director's own service",
 	spec.WarningPrefixTooShort:       "a VIP's subnet is larger than that of its interface",
