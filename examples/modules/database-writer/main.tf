@@ -48,6 +48,7 @@ resource "lvs_virtual_server" "this" {
   on_failure        = "remove" # a former writer receives no more packets, even on established connections
   drain_timeout     = "0s"
   follow            = var.follow ? var.name : null
+  recommended       = var.recommended
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 

@@ -71,7 +71,7 @@ variable "require_vip" {
 }
 
 variable "recommended" {
-  description = "Turns on connection sync, expire_nodest_conn, require_vip (except with nat) and a track_service_weight of -60."
+  description = "Turns on `recommended` of lvs_virtual_server, connection sync, expire_nodest_conn, require_vip (except with nat) and a track_service_weight of -60."
   type        = bool
   default     = false
 }

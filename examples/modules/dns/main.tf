@@ -40,6 +40,7 @@ resource "lvs_virtual_server" "this" {
   one_packet        = each.key == "udp"
   fail_open         = var.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", var.fail_open)
   follow            = var.follow ? var.name : null
+  recommended       = var.recommended
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 

@@ -76,7 +76,7 @@ variable "require_vip" {
 }
 
 variable "recommended" {
-  description = "Turns on connection sync, expire_nodest_conn and require_vip (except with nat)."
+  description = "Turns on `recommended` of lvs_virtual_server, connection sync, expire_nodest_conn and require_vip (except with nat)."
   type        = bool
   default     = false
 }

@@ -50,6 +50,7 @@ resource "lvs_virtual_server" "this" {
   quorum            = var.quorum == null ? null : provider::lvs::strict("lvs_virtual_server.quorum", var.quorum)
   sorry_server      = var.sorry_server == null ? null : provider::lvs::strict("lvs_virtual_server.sorry_server", var.sorry_server)
   follow            = var.follow ? var.name : null
+  recommended       = var.recommended
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 }

@@ -98,7 +98,7 @@ variable "fail_open" {
 }
 
 variable "recommended" {
-  description = "Turns on connection sync, expire_nodest_conn and require_vip (except with nat)."
+  description = "Turns on `recommended` of lvs_virtual_server, connection sync, expire_nodest_conn and require_vip (except with nat)."
   type        = bool
   default     = false
 }

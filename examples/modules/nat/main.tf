@@ -63,6 +63,7 @@ resource "lvs_virtual_server" "this" {
   clients           = var.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", var.clients)
   health_check      = local.strict_health_check
   fail_open         = var.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", var.fail_open)
+  recommended       = var.recommended
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 }

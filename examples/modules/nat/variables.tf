@@ -96,7 +96,7 @@ variable "expire_nodest_conn" {
 }
 
 variable "recommended" {
-  description = "Turns on expire_nodest_conn and a track_service_weight of -60."
+  description = "Turns on `recommended` of lvs_virtual_server, expire_nodest_conn and a track_service_weight of -60."
   type        = bool
   default     = false
 }

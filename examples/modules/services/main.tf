@@ -50,6 +50,7 @@ resource "lvs_virtual_server" "this" {
   persistence       = each.value.persistence == null ? null : { timeout = each.value.persistence }
   fail_open         = each.value.fail_open == null ? null : provider::lvs::strict("lvs_virtual_server.fail_open", each.value.fail_open)
   follow            = var.follow ? var.name : null
+  recommended       = var.recommended
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 

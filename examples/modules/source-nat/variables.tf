@@ -55,6 +55,12 @@ variable "track_service_weight" {
   default     = -60
 }
 
+variable "recommended" {
+  description = "Sets `recommended` of lvs_virtual_server. An agent of 0.9.0 requires false."
+  type        = bool
+  default     = true
+}
+
 variable "settings" {
   description = "Whether the module turns on IP forwarding and connection sync. A director has one lvs_ipvs_settings, so use false in a second module."
   type        = bool

@@ -68,6 +68,11 @@ run "recommended" {
   }
 
   assert {
+    condition     = lvs_virtual_server.this.recommended
+    error_message = "The virtual server must be recommended."
+  }
+
+  assert {
     condition     = lvs_ipvs_settings.this[0].connection_sync.interface == "eth0" && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
     error_message = "Connections must be synchronized, and must leave a failed server."
   }

@@ -49,6 +49,11 @@ run "recommended" {
   }
 
   assert {
+    condition     = lvs_virtual_server.this.recommended
+    error_message = "The virtual server must be recommended."
+  }
+
+  assert {
     condition     = lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
     error_message = "Connections must leave a failed server."
   }

@@ -44,3 +44,16 @@ run "without_a_health_check" {
     error_message = "With health_check = null, the virtual server must have no health check."
   }
 }
+
+run "not_recommended" {
+  command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this.recommended == false
+    error_message = "The virtual server must be plain IPVS."
+  }
+}
