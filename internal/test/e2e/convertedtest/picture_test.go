@@ -72,7 +72,10 @@ func tableLines(ctx context.Context) (lines []string, err error) {
 		return nil, fmt.Errorf("ipvsadm did not run all commands: %q", text)
 	}
 	for line := range strings.Lines(string(text)) {
-		lines = append(lines, strings.TrimSpace(line))
+		// The daemons of derived connection sync talk only to the agent, so no client or peer sees them.
+		if isDerivedSync := strings.Contains(line, "sync daemon (mcast=lo,"); !isDerivedSync {
+			lines = append(lines, strings.TrimSpace(line))
+		}
 	}
 	return lines, nil
 }

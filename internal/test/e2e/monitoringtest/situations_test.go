@@ -28,7 +28,7 @@ type situation struct {
 
 const (
 	web, instance = "/v1/virtual-servers/web", "/v1/vrrp-instances/web"
-	webFields     = `"port":80,"forwarding_method":"dr","drain_timeout":"0s","health_check":` + check
+	webFields     = `"port":80,"forwarding_method":"dr","drain_timeout":"0s","recommended":true,"health_check":` + check
 
 	down, noChanges            = "Virtual Server web Is Down", "No changes"
 	notServed, notRedundant    = "not served: web", "not redundant: web"

@@ -22,6 +22,7 @@ resource "lvs_virtual_server" "moved" {
   address           = "192.0.2.100"
   port              = 82
   forwarding_method = "nat"
+  recommended       = false # these directors cannot read each other, so they would log that sync is unavailable
 }
 
 resource "lvs_real_server" "keyed" {
