@@ -163,6 +163,11 @@ func (w Warning) WithStep() Warning {
 	return w
 }
 
+// WithoutNotices returns a copy with only the warnings that alarm.
+func (ws Warnings) WithoutNotices() Warnings {
+	return slices.DeleteFunc(slices.Clone(ws), func(w Warning) bool { return w.Code.Severity() == Notice })
+}
+
 // WithSteps returns a copy in which every warning has a step.
 func (ws Warnings) WithSteps() Warnings {
 	ws = slices.Clone(ws)

@@ -90,7 +90,7 @@ func emitStatus(e metric.Emitter, s spec.Status) {
 	e.Gauge("lvs_agent_degraded", "1 while the agent has lost its desired state and does not join VRRP elections.",
 		boolean(s.Degraded != ""))
 	e.Gauge("lvs_warnings", "Number of warnings on the director. See lvs-agent status for details.",
-		float64(len(s.Warnings)))
+		float64(len(s.WarningDetails.WithoutNotices())))
 	e.Gauge("lvs_desired_revision", "Revision of the desired state, incremented by each change.", float64(s.Revision))
 	e.Gauge("lvs_ipvs_available", "1 while IPVS is available in the kernel.", boolean(s.IPVS.Available))
 	e.Gauge("lvs_ipvs_sync_daemon_running", "1 while the kernel's sync daemon with this state is running.",

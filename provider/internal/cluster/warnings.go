@@ -18,7 +18,7 @@ func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Dire
 	}
 
 	for _, d := range directors {
-		for _, w := range d.warnings() {
+		for _, w := range d.warnings().WithoutNotices() {
 			if isMomentaryInApply(w.Code) && c.HasWritten() {
 				continue
 			}
@@ -36,7 +36,7 @@ func (c *Cluster) AddDirectorWarnings(diags *diag.Diagnostics, directors []*Dire
 // isMomentaryInApply reports whether a correct apply causes a warning for a moment. Its deletes report the references that stay
 // missing. Derived sync starts and ends on one director after the other, and the next plan reports a problem that lasts.
 func isMomentaryInApply(code spec.WarningCode) bool {
-	return code == spec.WarningMissingReference || code == spec.WarningSyncUnavailable || code == spec.WarningSyncImpaired
+	return code == spec.WarningMissingReference || code == spec.WarningSyncImpaired
 }
 
 // clientCertificateWarnings warns if the certificate that the provider presents to the director expires soon.
