@@ -223,12 +223,19 @@ func (s *services) serviceOf(r record) (_ ipvs.ServiceKey, found bool) {
 		return byMark, true
 	}
 
-	for _, port := range [...]uint16{virtual.Port(), ftpPort, 0} {
-		if key := onPort(port); s.has(key) {
-			return key, true
-		}
+	if key := onPort(virtual.Port()); s.has(key) {
+		return key, true
 	}
-	return ipvs.ServiceKey{}, false
+	if key := onPort(ftpPort); mayBelongToFTP(virtual.Port()) && s.has(key) {
+		return key, true
+	}
+	return onPort(0), s.has(onPort(0))
+}
+
+// mayBelongToFTP is true for the ports of data connections, and for port 0, which an FTP service's templates have.
+func mayBelongToFTP(port uint16) bool {
+	const dataPort, firstUnprivileged = 20, 1024
+	return port == 0 || port == dataPort || port >= firstUnprivileged
 }
 
 // has includes the services of other programs. The caller must hold mu.
