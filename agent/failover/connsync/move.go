@@ -36,15 +36,20 @@ func (l *Learner) ExpectMove() (left time.Duration) {
 func (l *Learner) AwaitMove(ctx context.Context) (done func()) {
 	renewing, done := context.WithCancel(context.WithoutCancel(ctx))
 	l.awaitPeers(ctx)
-	left := l.ExpectMove()
+	prepared, left := l.currentSession(), l.ExpectMove()
 
 	go func() {
 		for sleep(renewing, moveLease/2) {
 			l.ExpectMove()
 		}
 	}()
-
 	sleep(ctx, left)
+
+	// New settings may have replaced the session meanwhile, and the new one knows nothing of the move.
+	if l.currentSession() != prepared {
+		l.awaitPeers(ctx)
+		sleep(ctx, l.ExpectMove())
+	}
 	return done
 }
 
