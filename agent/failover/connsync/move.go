@@ -29,7 +29,13 @@ func (l *Learner) ExpectMove() (left time.Duration) {
 	if s == nil || s.state().Alone {
 		return 0
 	}
-	return s.expectMove()
+
+	// Derived sync may work in one direction only. Waiting helps no partner that cannot read this director.
+	left = s.expectMove()
+	if s.isDerived() && !s.relay.outbox.mayBeRead() {
+		return 0
+	}
+	return left
 }
 
 // AwaitMove returns when a VIP can move without the loss of a connection. That stays so until the call of done.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"math"
 	"sync"
+	"time"
 )
 
 // A stream is a series of frames, each with one message:
@@ -36,6 +37,8 @@ type outbox struct {
 	// added is closed by the next frame. It is nil while no reader waits.
 	added  chan struct{}
 	closed bool
+	// lastRead is when a reader last took frames, or was last expected to begin.
+	lastRead time.Time
 }
 
 func newOutbox(size int) *outbox { return &outbox{ring: make([]byte, size)} }
@@ -57,6 +60,20 @@ func (o *outbox) close() {
 	defer o.mu.Unlock()
 	o.closed = true
 	o.wakeReaders()
+}
+
+// expectReader notes that a partner is likely to open a stream now.
+func (o *outbox) expectReader() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.lastRead = time.Now()
+}
+
+// mayBeRead is false once nobody takes the hellos.
+func (o *outbox) mayBeRead() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return time.Since(o.lastRead) < Discovery
 }
 
 func (o *outbox) wakeReaders() {
@@ -123,7 +140,7 @@ func (s *Stream) take() (added <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
-	s.batch = s.batch[:0]
+	s.batch, o.lastRead = s.batch[:0], time.Now()
 	if isOvertaken := o.end-s.position > uint64(len(o.ring)); isOvertaken {
 		s.position = o.end
 		s.batch = binary.BigEndian.AppendUint16(s.batch, 0)

@@ -53,6 +53,10 @@ func (r *relay) Listen(ctx context.Context, handle func([]byte, Arrival)) error 
 
 	readers.Go(func() error {
 		r.links.run(ctx, func(message []byte, how Arrival) {
+			if how == Resumed {
+				r.outbox.expectReader() // a partner that is read tries to read in return
+			}
+
 			// The cache comes first, so that neither a replay nor the return of a server misses the records.
 			handle(message, how)
 			if how == Received && r.feed(ctx, message) != nil {
