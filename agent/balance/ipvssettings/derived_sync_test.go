@@ -1,0 +1,157 @@
+package ipvssettings
+
+import (
+	"context"
+	"syscall"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
+)
+
+// deriving returns a bench without settings whose services need derived sync.
+func deriving(t *testing.T, policy drift.Policy) *bench {
+	t.Helper()
+	b := newBench(t, policy)
+	b.Set(nil)
+	b.needDerived(true)
+	return b
+}
+
+func (b *bench) needDerived(needed bool) { b.DerivedSync = func() bool { return needed } }
+
+// wantDerived also requires that neither the daemons nor their absence is drift.
+func (b *bench) wantDerived(when string, running, hasObstacle bool) {
+	b.t.Helper()
+	kernel, _ := b.kernel.Settings(b.t.Context())
+	derived, _ := splitDaemons(kernel)
+	if (derived.master != nil) != running || (derived.backup != nil) != running {
+		b.t.Errorf("%s: the kernel has\n%swant the daemons on lo: %t", when, b.kernel, running)
+	}
+
+	if state := b.DerivedDaemons(); state.Running != running || (state.Obstacle != "") != hasObstacle {
+		b.t.Errorf("%s: the state is %+v, want running %t and an obstacle %t", when, state, running, hasObstacle)
+	}
+	if found := b.drift(); len(found)+len(b.events) > 0 {
+		b.t.Errorf("%s: there are the drift %v and the events %q", when, found, b.events)
+	}
+}
+
+func TestDerivedSync_RunsWhileNeededAndRestoresTheSysctls(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []drift.Policy{drift.Repair, drift.Report} {
+		b := deriving(t, policy)
+		before := b.kernel.String() + b.machine.String()
+		b.resync()
+		b.wantDerived("needed", true, false)
+		b.wantSysctl(sysctlSyncRefresh.key(), 60, "needed")
+		b.wantSysctl(sysctlSyncPeriod.key(), 0, "needed")
+
+		b.restart("boot 1")
+		b.Set(nil)
+		b.needDerived(true)
+		b.wantDid("a restart", nil, b.resync)
+
+		b.kernel.Edit(func(s *ipvs.Settings) { s.Master = nil })
+		b.resync()
+		b.wantDerived("stopped by another program", true, false)
+
+		b.needDerived(false)
+		b.resync()
+		b.wantDerived("not needed", false, false)
+		if after := b.kernel.String() + b.machine.String(); after != before {
+			t.Errorf("%s: the host has\n%swant\n%s", policy, after, before)
+		}
+	}
+}
+
+func TestDerivedSync_GivesWayToAnotherDaemon(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Repair)
+	foreign := &ipvs.SyncDaemon{State: ipvs.SyncMaster, Interface: "eth0", ID: 51}
+	b.kernel.Edit(func(s *ipvs.Settings) { s.Master = foreign })
+	b.wantDid("beside it", nil, b.resync)
+	b.wantDerived("beside it", false, true)
+	b.wantSysctl(sysctlSyncPeriod.key(), 50, "beside it")
+
+	b.kernel.Edit(func(s *ipvs.Settings) { s.Master = nil })
+	b.resync()
+	b.wantDerived("after it", true, false)
+
+	b.kernel.Edit(func(s *ipvs.Settings) { s.Master = foreign })
+	b.wantDid("replaced by it", []string{"--stop-daemon backup"}, b.resync)
+	b.wantDerived("replaced by it", false, true)
+	b.wantSysctl(sysctlSyncPeriod.key(), 50, "replaced by it")
+}
+
+func TestDerivedSync_NeverStopsBalancingThroughBackupOnly(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Repair)
+	b.Followers = func() Followers { return FollowersWait }
+	b.resync()
+	b.wantDerived("with followers", true, false)
+	b.wantSysctl(sysctlBackupOnly.key(), 0, "with followers")
+
+	if err := b.machine.SetSysctl(sysctlBackupOnly.key(), 1); err != nil {
+		t.Fatal(err)
+	}
+	b.resync()
+	b.wantDerived("with the host's own backup_only", false, true)
+}
+
+type readOnlyMachine struct{ *FakeMachine }
+
+func (readOnlyMachine) SetSysctl(string, int) error { return syscall.EROFS }
+
+func TestDerivedSync_WorksWithReadOnlySysctls(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Repair)
+	b.Machine = readOnlyMachine{b.machine}
+	b.resync()
+	b.wantDerived("read-only", true, false)
+}
+
+type withoutMaster struct{ *ipvs.FakeSettings }
+
+func (k withoutMaster) StartDaemon(ctx context.Context, d ipvs.SyncDaemon) error {
+	if d.State == ipvs.SyncMaster {
+		return syscall.ENODEV
+	}
+	return k.FakeSettings.StartDaemon(ctx, d)
+}
+
+func TestDerivedSync_DaemonThatDoesNotStartFailsNoPass(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Repair)
+	b.IPVS = withoutMaster{b.kernel}
+	b.resync()
+	b.wantDerived("without a master", false, true)
+}
+
+func TestDerivedSync_ExplicitSyncReplacesItAndBack(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Repair)
+	before := b.machine.String()
+	b.resync()
+
+	b.wantDid("explicit", []string{"--stop-daemon master", "--stop-daemon backup", asMaster, asBackup}, func() {
+		b.put(`{"connection_sync":{"interface":"eth0","refresh":"30s"}}`)
+	})
+	b.wantDerived("explicit", false, false)
+	b.wantSysctl(sysctlSyncRefresh.key(), 30, "explicit")
+
+	b.remove()
+	select {
+	case <-b.wake:
+		b.resync()
+	default:
+	}
+	b.wantDerived("derived again", true, false)
+	b.wantSysctl(sysctlSyncRefresh.key(), 60, "derived again")
+
+	b.needDerived(false)
+	b.resync()
+	if after := b.machine.String(); after != before {
+		t.Errorf("the host has\n%swant\n%s", after, before)
+	}
+}
