@@ -62,6 +62,8 @@ type excuses struct {
 	// usurped is when a director holds the VIP without its servers, until it can have handed over: after it has won the
 	// election that ends its partition, or has been cut off.
 	usurped periods
+	// unsynced is when derived sync cannot work, because a director cannot read another one.
+	unsynced periods
 }
 
 func (e excuses) cover(l loss) bool {
@@ -71,6 +73,8 @@ func (e excuses) cover(l loss) bool {
 		return true
 	case l.usage == young && slices.Concat(e.unserved, e.split).overlap(period{l.at - youngAge, l.at + time.Second}):
 		return true // only a planned handover has the newest connections
+	case l.usage == young && l.isReset() && e.unsynced.overlap(period{l.at - youngAge, l.at}):
+		return true
 	case open:
 		return !l.isReset() && (e.unserved.overlap(attempt) || e.withoutServers[l.service].overlap(attempt))
 	}
@@ -188,6 +192,9 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 	for _, director := range topology.Directors() {
 		e.unserved = append(e.unserved, whileAll(absent, []string{contested, director})...)
 	}
+	if t.Prepared.DerivesSync() || t.Edited.DerivesSync() {
+		e.unsynced, e.forgotten = withoutDerivedSync(episodes, recovery)
+	}
 	for _, c := range []edit.Config{t.Prepared, t.Edited} {
 		nobody := whileAll(absent, c.Carriers())
 		e.unserved = append(e.unserved, nobody...)
@@ -199,6 +206,17 @@ func excusesFor(episodes []episode, t edit.Transition, topology edit.Topology, a
 		e.forgotten = e.forgotten || len(nobody) > 0 || moved && !c.SyncsConnections() && (topology != edit.Anycast || rehashed)
 	}
 	return e
+}
+
+// withoutDerivedSync returns when an API cannot be read, and whether a director boots meanwhile. That one cannot learn the
+// connections, and preempts as it does without sync.
+func withoutDerivedSync(episodes []episode, recovery time.Duration) (unsynced periods, bootsEmpty bool) {
+	for _, f := range ofKinds(episodes, edit.APIDown, edit.Unreadable, edit.CannotRead) {
+		unsynced = append(unsynced, f.period)
+	}
+
+	bootsUnsynced := func(f episode) bool { return unsynced.overlap(period{f.to, f.to + recovery}) }
+	return unsynced, slices.ContainsFunc(ofKinds(episodes, edit.Shutdown, edit.Crash, edit.Wipe), bootsUnsynced)
 }
 
 // whileOtherProxyFails returns when a manual failover keeps a director from preempting one whose proxy fails.

@@ -7,6 +7,7 @@ func serviceEdits(all scope) {
 	timeoutEdits(s.in("timeouts"))
 	s.right(`name=local.service`, does(toggle("local.service", `"web"`, `"shop"`)))
 	s.right(`directors=local.directors; meant=["address_elsewhere"]; protocol="tcp"`)
+	s.right(`recommended=false; recommended=true`)
 	s.right(`scheduler="rr"; scheduler="wlc"; scheduler="sed"; scheduler="sh"; scheduler="mh"`, with(`scheduler_flags=`), onVRRP)
 	s.wrong(`scheduler="twos"`, with(`scheduler_flags=`)) // not in the guest's kernel
 	s.wrong(`scheduler="wrr"`, with(`scheduler_flags=`), on(Anycast))
@@ -107,6 +108,7 @@ func settingsEdits(all scope) {
 		interfaces.d1="eth0"`)
 	sync.right(`follow=lvs_vrrp_instance.web.name`, on(Single, Pair))
 	sync.each(Slip, `interface="eht0"; interface="down0"`)
+	s.right(`connection_sync=`, with(`sysctls.schedule_icmp=true`))
 	s.add(Right, "remove-settings", with(`/ipvs_settings=`))
 }
 

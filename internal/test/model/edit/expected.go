@@ -182,7 +182,15 @@ func (c Config) Preempts() bool { return c.get(instance+".preempt") != "false" }
 
 // SyncsConnections reports whether every director learns the connections of the others.
 func (c Config) SyncsConnections() bool {
-	return c.has(settings+".connection_sync") && len(c.directorsOf(settings)) == len(c.layout.Topology.Directors())
+	configured := c.has(settings+".connection_sync") && len(c.directorsOf(settings)) == len(c.layout.Topology.Directors())
+	return configured || c.DerivesSync()
+}
+
+// DerivesSync reports whether the connections are synced over the directors' APIs.
+func (c Config) DerivesSync() bool {
+	optsOut := func(path string) bool { return c.get(path+".recommended") == "false" }
+	return c.layout.Topology.canDeriveSync() && !c.has(settings+".connection_sync") &&
+		!slices.ContainsFunc(c.resources("virtual_server"), optsOut)
 }
 
 // KeepsOnlyPersistentClients reports whether the web service has persistence, and all its servers have weight 0.

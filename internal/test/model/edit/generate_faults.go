@@ -37,6 +37,7 @@ func Draw(seed uint64, scenarios []Scenario, topologies []Topology) Sequence {
 		topologies = fitting
 	}
 	s := Sequence{Layout: pick(g, pick(g, topologies).layouts())}
+	s.Layout.Derived = s.Layout.Topology.canDeriveSync() && seed%2 == 1
 	isFocused := scenario == Overlaps && slices.Contains(f.topologies, s.Layout.Topology)
 	needsFocus := !isFocused && !slices.Contains(Topologies, s.Layout.Topology)
 	if needsFocus || scenario == Partial {

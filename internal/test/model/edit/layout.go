@@ -52,19 +52,35 @@ type Layout struct {
 	Group bool
 	// Parallelism is Terraform's -parallelism.
 	Parallelism int
+	// Derived omits connection_sync, so that the agents derive it.
+	Derived bool
 }
 
-// String returns a name such as "pair/group/10".
+// derivedSuffix ends the name of a layout with derived sync.
+const derivedSuffix = "/derived"
+
+// String returns a name such as "pair/group/10" or "pair/group/10/derived".
 func (l Layout) String() string {
 	pool := "servers"
 	if l.Group {
 		pool = "group"
 	}
-	return fmt.Sprintf("%s/%s/%d", l.Topology, pool, l.Parallelism)
+
+	name := fmt.Sprintf("%s/%s/%d", l.Topology, pool, l.Parallelism)
+	if l.Derived {
+		return name + derivedSuffix
+	}
+	return name
 }
 
+// canDeriveSync reports whether several directors balance a service on a VRRP instance.
+func (t Topology) canDeriveSync() bool { return t == Pair || t == MasterMaster || t == Trio }
+
 func (t Topology) layouts() []Layout {
-	return []Layout{{t, false, 10}, {t, true, 1}, {t, false, 1}, {t, true, 10}}
+	return []Layout{
+		{Topology: t, Parallelism: 10}, {Topology: t, Group: true, Parallelism: 1},
+		{Topology: t, Parallelism: 1}, {Topology: t, Group: true, Parallelism: 10},
+	}
 }
 
 // Paths of the resources that most edits change.
@@ -111,6 +127,8 @@ func (l Layout) Initial() Config {
 	c.assign(instance, `name="web"; virtual_router_id=61; interface="eth0"; virtual_addresses.0="${local.vip}/24"`)
 	if l.Topology != Single {
 		c.assign(instance, `members.d1.priority=150; members.d2.priority=100`)
+	}
+	if l.Topology != Single && !l.Derived {
 		c.assign(settings, `connection_sync.interface="eth0"`)
 	}
 	if len(l.Topology.Directors()) == 3 {

@@ -51,13 +51,14 @@ func Parse(text string) (s Sequence, err error) {
 	name, steps, _ := strings.Cut(text, ":")
 	for _, topology := range SimulatedTopologies {
 		for _, layout := range topology.layouts() {
+			layout.Derived = topology.canDeriveSync() && strings.HasSuffix(name, derivedSuffix)
 			if layout.String() == name {
 				s.Layout = layout
 			}
 		}
 	}
 	if s.Layout == (Layout{}) {
-		return s, fmt.Errorf("%q is not a layout such as pair/servers/10 or anycast/group/1", name)
+		return s, fmt.Errorf("%q is not a layout such as pair/servers/10, trio/group/1/derived or anycast/group/1", name)
 	}
 	for part := range strings.SplitSeq(steps, ";") {
 		step, err := parseStep(part, s.Layout.Topology)
