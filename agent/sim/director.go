@@ -54,6 +54,8 @@ scripts {
 type director struct {
 	// sameBoot is the boot ID of the next host, if only the agent restarts.
 	sameBoot string
+	// sameKernel, if set, is the kernel of the next host.
+	sameKernel *kernel
 
 	world  *world
 	name   string

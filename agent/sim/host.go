@@ -58,7 +58,9 @@ func newHost(d *director, log *slog.Logger) *host {
 	h.adverts.SetForwarding(func() bool { return d.receivesOn(lan) })
 	h.sockets.open = map[*connection]bool{}
 	h.detours = newDetours(h)
-	h.kernel = newKernel(d)
+	if h.kernel = d.sameKernel; h.kernel == nil {
+		h.kernel = newKernel(d)
+	}
 	h.bgp = d.world.bgp.Start(d.name, func() []netip.Addr {
 		return []netip.Addr{h.address(), model.HostAddress(100 + d.number), linkLocal(d.number)}
 	})

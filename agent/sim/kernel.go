@@ -54,7 +54,25 @@ func (k *kernel) Apply(ctx context.Context, ops []ipvs.Op) (int, error) {
 	if len(ops) > 0 {
 		defer k.director.world.changed()
 	}
+
+	defer k.expireOrphans(ops)
 	return k.Fake.Apply(ctx, ops)
+}
+
+// expireOrphans follows Linux 5.9 and later, which does not wait for a packet to expire the connections of a removed server.
+func (k *kernel) expireOrphans(ops []ipvs.Op) {
+	if k.sysctl("net.ipv4.vs.expire_nodest_conn") == 0 {
+		return
+	}
+
+	for _, op := range ops {
+		switch op.Action {
+		case ipvs.DeleteService:
+			k.connections.Expire(func(c *memsync.Conn) bool { return serviceOf(c) == op.Service })
+		case ipvs.DeleteDestination:
+			k.connections.Expire(goesTo(op.Service, op.Server))
+		}
+	}
 }
 
 func (k *kernel) Read(ctx context.Context, expected ...ipvs.ServiceKey) (ipvs.Table, ipvs.Stats, error) {
@@ -80,9 +98,13 @@ func (k *kernel) withCounts(table ipvs.Table, stats ipvs.Stats, err error) (ipvs
 }
 
 func (k *kernel) count(service ipvs.ServiceKey, server netip.AddrPort) ipvs.Connections {
-	return k.connections.Count(func(c *memsync.Conn) bool {
+	return k.connections.Count(goesTo(service, server))
+}
+
+func goesTo(service ipvs.ServiceKey, server netip.AddrPort) func(*memsync.Conn) bool {
+	return func(c *memsync.Conn) bool {
 		return c.Server.Addr() == server.Addr() && serviceOf(c) == service && (server.Port() == 0 || c.Server == server)
-	})
+	}
 }
 
 func serviceOf(c *memsync.Conn) ipvs.ServiceKey {

@@ -143,6 +143,17 @@ func (h *Host) Remove(k Key) {
 	h.remove(k)
 }
 
+// Expire removes the entries that match, as the kernel does for a removed server with expire_nodest_conn.
+func (h *Host) Expire(matches func(*Conn) bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for k, e := range h.table {
+		if matches(&e.Conn) {
+			h.remove(k)
+		}
+	}
+}
+
 // All is conntable.All for this host. Each iteration reads the current table.
 func (h *Host) All() iter.Seq[conntable.Entry] {
 	return func(yield func(conntable.Entry) bool) { slices.Values(h.snapshot())(yield) }
