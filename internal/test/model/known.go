@@ -100,7 +100,7 @@ var knownWithLiterals = []knownFailure{
 			const mode = "ipvs_settings.all.sysctls.conn_reuse_mode"
 			return !s.transition.Prepared.Sets(mode) || !s.transition.Edited.Sets(mode)
 		},
-		example: "pair/servers/10: +delete-server:1,2.1s,5s",
+		example: "single/servers/10: ipvs_settings.sysctls.expire_nodest_conn=false; +delete-server:1,2.1s,5s",
 	},
 	{
 		// halfway.go has the other cases.
