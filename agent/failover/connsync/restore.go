@@ -203,7 +203,7 @@ func (l *Learner) SetRoles(active map[string]bool) { l.services.setRoles(active)
 
 // Removing implements balance.TableObserver.
 func (l *Learner) Removing(ops []ipvs.Op, expires bool) {
-	forwarded, losesTranslations := l.services.remove(ops)
+	forwarded, losesTranslations := l.services.remove(ops, expires)
 	s := l.currentSession()
 	if s == nil {
 		return
@@ -237,7 +237,7 @@ func (l *Learner) Observed(services []ipvs.ServiceKey, table ipvs.Table) {
 		return
 	}
 
-	// With multicast, the kernel has the connections of a service that waits for a takeover.
+	// With multicast, the kernel has the connections of a service that waits for a takeover, unless its removal has deleted them.
 	if s.isDerived() {
 		entered = append(entered, withService...)
 	}
@@ -246,10 +246,10 @@ func (l *Learner) Observed(services []ipvs.ServiceKey, table ipvs.Table) {
 	}
 }
 
-// AwaitRestored returns when derived sync has fed the connections of the services that have entered the table. A director that
+// AwaitRestored returns when the kernel has the connections of the services that have entered the table. A director that
 // takes over services with follow calls it before it adds their VIPs.
 func (l *Learner) AwaitRestored(ctx context.Context) {
-	if s := l.currentSession(); s != nil && s.isDerived() {
+	if s := l.currentSession(); s != nil {
 		s.awaitRestored(ctx)
 	}
 }

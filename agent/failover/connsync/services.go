@@ -36,6 +36,8 @@ type services struct {
 	otherFamily map[string]netip.Addr
 
 	inTable map[ipvs.ServiceKey]map[netip.AddrPort]ipvs.Destination
+	// expired has the services that have left the table with their connections.
+	expired map[ipvs.ServiceKey]bool
 	active  map[string]bool
 }
 
@@ -46,6 +48,7 @@ func newServices() *services {
 		covered:     map[ipvs.ServiceKey]bool{},
 		otherFamily: map[string]netip.Addr{},
 		inTable:     map[ipvs.ServiceKey]map[netip.AddrPort]ipvs.Destination{},
+		expired:     map[ipvs.ServiceKey]bool{},
 		active:      map[string]bool{},
 	}
 }
@@ -129,7 +132,7 @@ func (s *services) setRoles(active map[string]bool) {
 
 // remove takes the servers that a write deletes out of the table. It returns those whose clients this director forwards, and
 // whether a service with source NAT leaves.
-func (s *services) remove(ops []ipvs.Op) (forwarded []serverKey, losesTranslations bool) {
+func (s *services) remove(ops []ipvs.Op, expires bool) (forwarded []serverKey, losesTranslations bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
@@ -138,6 +141,9 @@ func (s *services) remove(ops []ipvs.Op) (forwarded []serverKey, losesTranslatio
 		switch op.Action {
 		case ipvs.DeleteService:
 			delete(s.inTable, op.Service)
+			if _, mayReturn := s.names[op.Service]; mayReturn && expires {
+				s.expired[op.Service] = true
+			}
 			losesTranslations = losesTranslations || s.translates(op.Service)
 		case ipvs.DeleteDestination:
 			if !isOwnCopy[op.Service] {
@@ -154,7 +160,7 @@ func (s *services) remove(ops []ipvs.Op) (forwarded []serverKey, losesTranslatio
 }
 
 // observe records what the kernel has of some services. It returns the servers that have entered one of ours: those that have
-// joined their service, and those that have come with it.
+// joined their service or have returned with an expired one, and the others that have come with their service.
 func (s *services) observe(keys []ipvs.ServiceKey, table ipvs.Table) (joined, withService []serverKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,11 +175,12 @@ func (s *services) observe(keys []ipvs.ServiceKey, table ipvs.Table) (joined, wi
 
 		s.inTable[key] = service.Destinations
 		switch _, isOurs := s.names[key]; {
-		case isOurs && existed:
+		case isOurs && (existed || s.expired[key]):
 			joined = appendServers(joined, key, service.Destinations, before)
 		case isOurs:
 			withService = appendServers(withService, key, service.Destinations, nil)
 		}
+		delete(s.expired, key)
 	}
 	return joined, withService
 }

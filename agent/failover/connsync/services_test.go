@@ -137,14 +137,14 @@ func TestServicesReportTheServersToRestoreAndToEnd(t *testing.T) {
 	expect("joined", joined, second)
 
 	balancers := s.inTable[web]
-	forwarded, _ := s.remove([]ipvs.Op{{Action: ipvs.DeleteDestination, Service: web, Server: first.address}})
+	forwarded, _ := s.remove([]ipvs.Op{{Action: ipvs.DeleteDestination, Service: web, Server: first.address}}, true)
 	expect("removed on a backup", forwarded)
 	if s.mayFeed(open(1)) || len(balancers) != 2 {
 		t.Errorf("after the removal: fed %t, and the balancer's table has %v", s.mayFeed(open(1)), balancers)
 	}
 
 	s.setRoles(map[string]bool{"web": true})
-	forwarded, _ = s.remove([]ipvs.Op{{Action: ipvs.DeleteDestination, Service: web, Server: second.address}})
+	forwarded, _ = s.remove([]ipvs.Op{{Action: ipvs.DeleteDestination, Service: web, Server: second.address}}, true)
 	expect("removed on the active director", forwarded, second)
 }
 
