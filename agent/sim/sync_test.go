@@ -148,6 +148,18 @@ func TestBackupKeepsItsCopiesThroughAFailureOfItsOwnChecks(t *testing.T) {
 	}
 }
 
+// Beside another service, one with follow leaves the table with expire_nodest_conn.
+func TestFollowerRegainsItsConnectionsAtTheNextTakeover(t *testing.T) {
+	for transport, sync := range transports {
+		t.Run(transport, func(t *testing.T) {
+			withSynced(t, []addition{following, secondVIP, settings(sync)}, func(c *cluster) {
+				defer c.startClients(clusterVIP, 30000).expectIntact()
+				syncEvents["failover and back"](c)
+			})
+		})
+	}
+}
+
 // splitByServer separates the connections of the first server.
 func splitByServer(all []*connection) (first, others []*connection) {
 	for _, c := range all {
