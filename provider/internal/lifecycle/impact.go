@@ -27,10 +27,17 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces))...)
 }
 
-// warnAfterUpdate reads only one director, because all have the same object after a successful update.
+// warnAfterUpdate stops at the first director with a warning. One that still stages the change does not show its effect.
 func (r *clusterResource[Spec, State, M]) warnAfterUpdate(ctx context.Context, diags *diag.Diagnostics, m M, written []*cluster.Director) {
-	if r.kind.AfterUpdate != nil && len(written) > 0 && !diags.HasError() {
-		diags.Append(r.kind.AfterUpdate(ctx, written[0], m.Key(), m.ToSpec(written[0].Name))...)
+	if r.kind.AfterUpdate == nil || diags.HasError() {
+		return
+	}
+
+	for _, d := range written {
+		if warnings := r.kind.AfterUpdate(ctx, d, m.Key(), m.ToSpec(d.Name)); len(warnings) > 0 {
+			diags.Append(warnings...)
+			return
+		}
 	}
 }
 
