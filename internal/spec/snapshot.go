@@ -22,6 +22,7 @@ func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 		MissedChanges: d.MissedChanges(),
 		MovesVIPs:     d.movesVIPs(),
 
+		DerivedSync:       s.DerivedSync,
 		RevertedDrift:     s.RevertedDrift,
 		UnmanagedServices: s.IPVS.UnmanagedServices,
 
