@@ -82,9 +82,11 @@ func (r *Reconciler) converge(
 		r.forgetModule()
 	}
 
-	// Derived sync comes first, because a configured one needs its daemons.
+	// Derived sync comes first, because a configured one needs its daemons. One that this pass removes is no obstacle: reporting
+	// it would end the session, and let the director preempt before it has the connections.
 	derivesSync := actual.derived != daemons{}
-	if e != ownSysctls {
+	removesSync := !hasSync(v) && originals.ownDaemons() && actual.daemons != daemons{}
+	if e != ownSysctls && !removesSync {
 		derivesSync = r.convergeDerived(ctx, needed.derivedSync && !hasSync(v), actual)
 	}
 	needed.syncTuning = derivesSync && !hasSync(v) && r.mayTuneSync(actual.numbers)

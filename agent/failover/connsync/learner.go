@@ -75,6 +75,8 @@ type Config struct {
 type State struct {
 	// Derived means that the messages take the API. That is no reason to reject a move.
 	Derived bool
+	// Age is how long derived sync has run.
+	Age time.Duration
 	// Learning means that it is looking for peers, or fetching their connections. This state is temporary.
 	Learning bool
 	// Learned means that it has the connections of a peer.

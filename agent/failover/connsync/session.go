@@ -415,7 +415,7 @@ func (s *session) state() State {
 
 	// The partners' snapshots show whether a peer is worth waiting for.
 	if s.isDerived() {
-		state.Derived, state.Learning = true, state.Learning && !state.Alone
+		state.Derived, state.Age, state.Learning = true, s.now(), state.Learning && !state.Alone
 	}
 	return state
 }

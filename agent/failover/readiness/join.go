@@ -109,8 +109,10 @@ func (f facts) unsynced(waited time.Duration) string {
 	learning := c.Learning && waited < rules.MaxBusy
 	searchingForPeers := c.Alone && waited < peerSearch
 
-	// Derived sync waits briefly, and only for a director that has the connections to give.
+	// Derived sync waits briefly, and only for a director that has the connections to give. It may begin long after the
+	// preemption, with the apply that a director has missed.
 	if c.Derived {
+		waited = min(waited, c.Age)
 		learning = c.Learning && waited < rules.MaxUncertain
 		searchingForPeers = c.Alone && waited < streamSearch && f.isOfferedSync()
 	}
