@@ -108,6 +108,20 @@ func TestChangeOfTransportKeepsConnections(t *testing.T) {
 	}
 }
 
+func TestDirectorThatMissedTheChangeToDerivedSyncLearnsBeforeItPreempts(t *testing.T) {
+	withSynced(t, []addition{notRecommended}, func(c *cluster) {
+		c.must(c.d1.ShutDown())
+		c.reconfigure()
+		defer c.startClients(clusterVIP, 30000).expectIntact()
+
+		c.must(c.d1.Boot(c.t.Context()))
+		time.Sleep(2 * time.Minute)
+		c.expectHolder("d2")
+		c.reconfigure()
+		c.awaitHolder(c.d1)
+	})
+}
+
 func TestOptingOutEndsDerivedSync(t *testing.T) {
 	for name, others := range map[string][]addition{"the only service": nil, "one of two": {secondVIP}} {
 		t.Run(name, func(t *testing.T) {
@@ -353,19 +367,20 @@ func TestSyncStreamIsForAnyReaderWhileSyncIsDerived(t *testing.T) {
 func TestSequencesWithDerivedSyncBreakNoRule(t *testing.T) {
 	testmark.Long(t)
 	for name, text := range map[string]string{
-		"moves":                   "pair/group/10/derived: +failover:1,1s,10s; +shutdown:1,1s,10s; +crash:1,1s,10s",
-		"two active directors":    "master-master/group/10/derived: +shutdown:1,1s,10s; +crash:2,1s,10s",
-		"a trio":                  "trio/group/10/derived: +shutdown:1,1s,30s +shutdown:2,15s,10s",
-		"follow":                  "pair/group/10/derived: virtual_server.follow=lvs_vrrp_instance.web.name; +failover:1,1s,10s; +crash:1,1s,10s",
-		"unicast":                 "pair/group/10/derived: vrrp_instance.unicast=true; +shutdown:1,1s,10s; +crash:1,1s,10s",
-		"a firewall mark":         "pair/group/10/derived: virtual_server.firewall_mark=7; +shutdown:1,1s,10s",
-		"nat":                     "pair/group/10/derived: virtual_server.forwarding_method=nat; +shutdown:1,1s,10s",
-		"a change of transport":   "pair/group/10/derived: ipvs_settings.connection_sync.ttl=2 +failover:1,11s,10s; remove-settings +failover:1,11s,10s",
-		"opting out and in":       "pair/group/10/derived: virtual_server.recommended=false; virtual_server.recommended=true @reboot:1",
-		"a lower priority":        "pair/group/1/derived: vrrp_instance.members.d1.priority=50",
-		"removing the holder":     "pair/group/10/derived: vrrp_instance.members.d1=",
-		"a VIP changes instances": "pair/group/10/derived: merge-instances; split-instance",
-		"a link returns":          "pair/group/10/derived: +unplug:1,3s,9.6s +failover:2,10.875s,10s",
+		"moves":                               "pair/group/10/derived: +failover:1,1s,10s; +shutdown:1,1s,10s; +crash:1,1s,10s",
+		"two active directors":                "master-master/group/10/derived: +shutdown:1,1s,10s; +crash:2,1s,10s",
+		"a trio":                              "trio/group/10/derived: +shutdown:1,1s,30s +shutdown:2,15s,10s",
+		"follow":                              "pair/group/10/derived: virtual_server.follow=lvs_vrrp_instance.web.name; +failover:1,1s,10s; +crash:1,1s,10s",
+		"unicast":                             "pair/group/10/derived: vrrp_instance.unicast=true; +shutdown:1,1s,10s; +crash:1,1s,10s",
+		"a firewall mark":                     "pair/group/10/derived: virtual_server.firewall_mark=7; +shutdown:1,1s,10s",
+		"nat":                                 "pair/group/10/derived: virtual_server.forwarding_method=nat; +shutdown:1,1s,10s",
+		"a change of transport":               "pair/group/10/derived: ipvs_settings.connection_sync.ttl=2 +failover:1,11s,10s; remove-settings +failover:1,11s,10s",
+		"a missed removal of connection_sync": "pair/group/10: remove-settings @down:1",
+		"opting out and in":                   "pair/group/10/derived: virtual_server.recommended=false; virtual_server.recommended=true @reboot:1",
+		"a lower priority":                    "pair/group/1/derived: vrrp_instance.members.d1.priority=50",
+		"removing the holder":                 "pair/group/10/derived: vrrp_instance.members.d1=",
+		"a VIP changes instances":             "pair/group/10/derived: merge-instances; split-instance",
+		"a link returns":                      "pair/group/10/derived: +unplug:1,3s,9.6s +failover:2,10.875s,10s",
 	} {
 		t.Run(name, func(t *testing.T) { expectNoViolation(t, text, 2) })
 	}
