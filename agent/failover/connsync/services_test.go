@@ -34,6 +34,8 @@ func withInstance(t *testing.T, services map[string]spec.VirtualServer) spec.Des
 	return spec.Desired{VirtualServers: services, VRRPInstances: map[string]spec.VRRPInstance{"web": instance}}
 }
 
+func (s *services) newFilter() *filter { return &filter{services: s} }
+
 // program tells services that the kernel has a service with these servers.
 func (s *services) program(key ipvs.ServiceKey, servers ...string) (joined, withService []serverKey) {
 	destinations := map[netip.AddrPort]ipvs.Destination{}
@@ -59,7 +61,7 @@ func TestOnlyRecordsOfRecommendedServicesAreRelayedAndFed(t *testing.T) {
 		s.program(key, "192.0.2.22:0")
 	}
 
-	for name, tt := range map[string]struct {
+	tests := map[string]struct {
 		record       record
 		covered, fed bool
 	}{
@@ -75,9 +77,16 @@ func TestOnlyRecordsOfRecommendedServicesAreRelayedAndFed(t *testing.T) {
 		"a mark":                        {recordTo("192.0.2.101:443", "192.0.2.22:443", 7), true, true},
 		"another program's mark":        {recordTo("192.0.2.100:80", "192.0.2.22:80", 8), false, false},
 		"a mark that no service claims": {recordTo("192.0.2.100:80", "192.0.2.21:80", 9), true, true},
-	} {
-		if covered, fed := s.covers(tt.record), s.mayFeed(tt.record); covered != tt.covered || fed != tt.fed {
-			t.Errorf("%s: covered %t and fed %t, want %t and %t", name, covered, fed, tt.covered, tt.fed)
+	}
+
+	// A filter remembers the previous record's service.
+	for name, tt := range tests {
+		for previous, before := range tests {
+			f := s.newFilter()
+			f.covers(before.record)
+			if covered, fed := f.covers(tt.record), f.mayFeed(tt.record); covered != tt.covered || fed != tt.fed {
+				t.Errorf("%s after %s: covered %t and fed %t, want %t and %t", name, previous, covered, fed, tt.covered, tt.fed)
+			}
 		}
 	}
 }
@@ -93,7 +102,7 @@ func TestFTPServiceClaimsOnlyDataConnections(t *testing.T) {
 		recordTo("192.0.2.100:20", "192.0.2.21:20", 0), recordTo("192.0.2.100:30000", "192.0.2.21:30000", 0),
 		recordTo("192.0.2.100:443", "192.0.2.22:443", 0),
 	} {
-		if _, virtual, server := r.endpoints(); !s.mayFeed(r) {
+		if _, virtual, server := r.endpoints(); !s.newFilter().mayFeed(r) {
 			t.Errorf("the connection from %s to %s is not fed", virtual, server)
 		}
 	}
@@ -106,12 +115,12 @@ func TestRenamedServiceStaysCovered(t *testing.T) {
 		s.program(tcpKey("192.0.2.100:80"), "192.0.2.21:80")
 
 		gained := s.set(withInstance(t, map[string]spec.VirtualServer{"new": recommendedOn(80)}), changed...)
-		if fed := s.mayFeed(open(1)); !fed || gained != nil {
+		if fed := s.newFilter().mayFeed(open(1)); !fed || gained != nil {
 			t.Errorf("%q: fed %t, and gained %v", changed, fed, gained)
 		}
 
 		s.set(withInstance(t, nil), changed...)
-		if needed, _ := s.need(); needed || s.covers(open(1)) {
+		if needed, _ := s.need(); needed || s.newFilter().covers(open(1)) {
 			t.Errorf("%q: the deleted service is covered", changed)
 		}
 	}
@@ -139,8 +148,8 @@ func TestServicesReportTheServersToRestoreAndToEnd(t *testing.T) {
 	balancers := s.inTable[web]
 	forwarded, _ := s.remove([]ipvs.Op{{Action: ipvs.DeleteDestination, Service: web, Server: first.address}}, true)
 	expect("removed on a backup", forwarded)
-	if s.mayFeed(open(1)) || len(balancers) != 2 {
-		t.Errorf("after the removal: fed %t, and the balancer's table has %v", s.mayFeed(open(1)), balancers)
+	if s.newFilter().mayFeed(open(1)) || len(balancers) != 2 {
+		t.Errorf("after the removal: fed %t, and the balancer's table has %v", s.newFilter().mayFeed(open(1)), balancers)
 	}
 
 	s.setRoles(map[string]bool{"web": true})
