@@ -113,6 +113,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"a new VIP hides no missing return route":                      "pair/group/10: new-vip virtual_server.forwarding_method=nat,no-return-route",
 		"a director that is wiped during an apply gets its partners":   "pair/group/1: split-instance +wipe:1,11.632s,2.452s",
 		"a director that missed a new VIP waits for a handover":        "pair/group/10: new-vip @down:1",
+		"a staged director hides no unknown weight 0":                  "anycast/servers/1: virtual_server.quorum.weight=2; anycast_address.directors=d2_d3; real_server.weight=0 ~unknown:real_server.web.for_each.b.weight,0s",
 	} {
 		t.Run(name, func(t *testing.T) { expectNoViolation(t, text, 3) })
 	}
