@@ -227,6 +227,7 @@ func (a *assembler) assembleKernelSettings() {
 	settings.Followers = s.Followers
 	settings.Publish = s.Publish
 	settings.DerivedSync = s.Learner.NeedsDaemons
+	settings.KeepalivedSyncs = h.Keepalived.Syncs
 	settings.DerivedSyncChanged = s.Waker(system.SyncDaemonsChanged)
 	s.Settings = ipvssettings.New(settings)
 

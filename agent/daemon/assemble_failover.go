@@ -381,7 +381,7 @@ func (a *assembler) assembleConnectionSync() {
 	s.Learner = connsync.New(connsync.Config{
 		Host:      h.Sync,
 		Partners:  s.Partners,
-		Obstacle:  func() string { return s.Settings.DerivedDaemons().Obstacle },
+		Gone:      s.GoneServers,
 		Table:     func(yield func(conntable.Entry) bool) { h.Connections()(yield) },
 		Conntrack: a.translations,
 		Remote:    s.RemoteServices,
@@ -390,6 +390,10 @@ func (a *assembler) assembleConnectionSync() {
 		Servers:   a.applier.Servers,
 		Log:       s.Log,
 		Changed:   s.Waker(system.ConnectionsChanged),
+		Daemons: func() (running bool, obstacle string) {
+			state := s.Settings.DerivedDaemons()
+			return state.Running, state.Obstacle
+		},
 	})
 }
 

@@ -41,12 +41,19 @@ func (d Desired) ServerOfOtherFamily(name string) (_ netip.Addr, found bool) {
 		return sorry.Address, true
 	}
 
-	// The lowest address makes the result stable.
+	// A removed server stays in the table while it drains. The lowest address makes the result stable.
 	var lowest netip.Addr
-	for server := range d.RealServers[name] {
-		if crossesFamilies(service, server.Addr()) && (!lowest.IsValid() || server.Addr().Less(lowest)) {
-			lowest = server.Addr()
+	consider := func(server netip.Addr) {
+		if crossesFamilies(service, server) && (!lowest.IsValid() || server.Less(lowest)) {
+			lowest = server
 		}
+	}
+
+	for server := range d.RealServers[name] {
+		consider(server.Addr())
+	}
+	for server := range d.Drains[name] {
+		consider(server.Addr())
 	}
 	return lowest, lowest.IsValid()
 }

@@ -48,6 +48,11 @@ func (r *Reconciler) convergeDerived(ctx context.Context, needed bool, actual se
 		state.Obstacle = obstacleToDerived(actual)
 	}
 
+	// keepalived starts a daemon at its next change of state, which fails beside ours.
+	if needed && state.Obstacle == "" && r.KeepalivedSyncs() {
+		state.Obstacle = "keepalived runs with lvs_sync_daemon"
+	}
+
 	// The master daemon keeps the source address that the kernel has chosen at its start, and cannot send without it. The
 	// obstacle also ends the session, so that the next one reads the connections that were not reported.
 	current := actual.derived

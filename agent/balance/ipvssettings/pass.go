@@ -50,6 +50,7 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 	if !releasing {
 		needed = r.currentNeeds()
 	}
+	needed.derivedSync = needed.derivedSync && !stopping
 
 	err := r.converge(context.WithoutCancel(ctx), v, role, needed, e)
 	if err != nil {

@@ -45,6 +45,8 @@ type Config struct {
 	// new result, and must not wait for a pass.
 	DerivedSync        func() bool
 	DerivedSyncChanged func()
+	// KeepalivedSyncs reports whether a running keepalived is configured to use the sync daemons.
+	KeepalivedSyncs func() bool
 	// SharesIPVS reports whether another program has IPVS services.
 	SharesIPVS func(context.Context) bool
 	Ledger     Ledger
@@ -72,6 +74,7 @@ func Standalone(kernel IPVS, machine Machine, roles Roles, ledger Ledger, log *s
 
 		DerivedSync:        func() bool { return false },
 		DerivedSyncChanged: func() {},
+		KeepalivedSyncs:    func() bool { return false },
 	}
 }
 
@@ -191,14 +194,15 @@ func (r *Reconciler) Run(ctx context.Context) error {
 }
 
 // BecomeBackup is for an agent that stops and leaves the settings. No instance is active here anymore, so a director whose
-// connection sync follows one only runs the backup daemon from now on.
+// connection sync follows one only runs the backup daemon from now on. The daemons of derived sync stop, because they are of no
+// use without the agent, and would block keepalived's.
 func (r *Reconciler) BecomeBackup(ctx context.Context) error {
 	r.mu.Lock()
 	r.stopping = true
-	follows := syncFollowsInstance(r.desired)
+	hasWork := syncFollowsInstance(r.desired) || r.derived.Running
 	r.mu.Unlock()
 
-	if !follows {
+	if !hasWork {
 		return nil
 	}
 	return r.reconcile(ctx, ownChanges)

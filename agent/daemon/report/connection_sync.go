@@ -98,7 +98,10 @@ func (r *Reporter) derivedSyncWarnings() (all spec.Warnings) {
 	}
 
 	for _, w := range copyingWarnings(r.Learner.State()) {
-		if w.Code != spec.WarningSyncIncomplete {
+		// A full cache is the normal state of a busy name server, and the live records still pass.
+		if w.Code == spec.WarningSyncIncomplete {
+			w.Code, w.Fix = spec.WarningSyncUnavailable, ""
+		} else {
 			w.Code = spec.WarningSyncImpaired
 		}
 		all = append(all, w)

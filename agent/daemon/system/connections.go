@@ -1,11 +1,15 @@
 package system
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 // PreparedForOthers returns why a connection that began at another director would not survive here yet, and when to check
@@ -47,4 +51,42 @@ func (s *System) RemoteServices() []netip.AddrPort {
 	}
 	d := s.Running()
 	return connsync.RemoteServices(connsync.SyncedPart(d), d.OwnAddresses(interfaces))
+}
+
+// GoneServers implements connsync.Config.Gone. A host counts as dead if it does not respond to a handshake, and a second sign agrees:
+// its health check fails, or it is a director and no other director is left.
+func (s *System) GoneServers(ctx context.Context, servers []spec.ServerKey, alone bool) (gone []spec.ServerKey) {
+	const concurrentProbes = 16
+	d := s.Running()
+
+	var isDirector map[netip.Addr]bool
+	if alone {
+		isDirector = s.DirectorAddresses()
+	}
+
+	isSilent := make([]bool, len(servers))
+	var probes errgroup.Group
+	probes.SetLimit(concurrentProbes)
+	for i, key := range servers {
+		health, _ := s.Checker.Server(key)
+		port := cmp.Or(key.Address.Port(), uint16(d.VirtualServers[key.VirtualServer].Port))
+		isSuspect := health == spec.Unhealthy || isDirector[key.Address.Addr()] && !s.Host.IsLocal(key.Address.Addr())
+		if !isSuspect || port == 0 {
+			continue
+		}
+
+		probes.Go(func() error {
+			to := netip.AddrPortFrom(key.Address.Addr(), port)
+			isSilent[i] = s.Host.Handshakes(ctx, to, 1, d.InstanceVIPs()).Outcome == spec.HandshakeSilent
+			return nil
+		})
+	}
+	_ = probes.Wait() // they never fail
+
+	for i, key := range servers {
+		if isSilent[i] && ctx.Err() == nil {
+			gone = append(gone, key)
+		}
+	}
+	return gone
 }

@@ -38,6 +38,8 @@ type slot struct {
 	reported, replayed uint32
 	// received means that another host has reported the record to this host's backup daemon.
 	received bool
+	// inherited means that this host knows the connection from another one, even if it has forwarded it since.
+	inherited bool
 }
 
 func newCache(limit int) *cache { return &cache{limit: limit, index: map[key]uint32{}} }
@@ -58,12 +60,14 @@ func (c *cache) observe(r record, how Arrival, now time.Duration) {
 		c.overtaken[k] = slices.Clone(r)
 	}
 
+	inherited := how == Received
 	if known {
+		inherited = inherited || c.slots[i].inherited
 		c.remove(k, i)
 	}
 	switch {
 	case r.isOpen():
-		c.add(k, slot{record: r, expires: now + r.timeout(), reported: c.round, received: how == Received}, now)
+		c.add(k, slot{record: r, expires: now + r.timeout(), reported: c.round, received: how == Received, inherited: inherited}, now)
 	case c.closed != nil && len(c.closed) < c.limit:
 		c.closed[k] = struct{}{}
 	}
@@ -91,6 +95,7 @@ func (c *cache) replay(r record, now time.Duration) (news bool) {
 		return false
 	}
 
+	inherited := true
 	if i, known := c.index[k]; known {
 		// The peer wins only if it has received an update for the connection while this director was cut off.
 		const skew = 3 * time.Second
@@ -100,10 +105,11 @@ func (c *cache) replay(r record, now time.Duration) (news bool) {
 		if seenThisRound || !peerIsNewer {
 			return false
 		}
+		inherited = s.inherited
 		c.remove(k, i)
 	}
 
-	c.add(k, slot{record: r, expires: now + r.timeout(), replayed: c.round}, now)
+	c.add(k, slot{record: r, expires: now + r.timeout(), replayed: c.round, inherited: inherited}, now)
 	return true
 }
 

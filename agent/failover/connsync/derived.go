@@ -38,7 +38,7 @@ func (l *Learner) SetServices(d spec.Desired, changed ...string) {
 
 	if s := l.currentSession(); s != nil && s.isDerived() && len(gained) > 0 {
 		s.schedule(func(r *restores) {
-			mark(r.returned, gained)
+			mark(r.returned, gained...)
 			r.reseed = true
 		})
 	}
@@ -51,7 +51,7 @@ func (l *Learner) NeedsDaemons() bool {
 	return needed && obstacle == "" && len(l.Partners.Known()) > 0
 }
 
-// Trigger signals that the partners or the result of Obstacle may have changed, or that a partner may have become reachable. It
+// Trigger signals that the partners or the result of Daemons may have changed, or that a partner may have become reachable. It
 // does not block.
 func (l *Learner) Trigger() {
 	l.selectGroup()
@@ -78,15 +78,16 @@ func (l *Learner) Derived() Derived {
 	}
 
 	l.mu.Lock()
-	offered, failure := l.session != nil, l.failure
+	offered, failure, daemonsRan := l.session != nil, l.failure, l.daemonsRan
 	l.mu.Unlock()
 
-	d := Derived{Needed: true, HasPartners: len(l.Partners.Known()) > 0, Obstacle: cmp.Or(excluded, l.Obstacle())}
+	_, obstacle := l.Daemons()
+	d := Derived{Needed: true, HasPartners: len(l.Partners.Known()) > 0, Obstacle: cmp.Or(excluded, obstacle)}
 	if d.Obstacle == "" && failure != nil {
 		d.Obstacle = failure.Error()
 	}
 
-	d.Stopped = d.Obstacle != "" && excluded == "" && l.links.haveWorked()
+	d.Stopped = d.Obstacle != "" && daemonsRan && l.links.haveWorked()
 	if offered {
 		d.Offered, d.Partners, d.Interruptions = true, l.links.open(), l.links.interruptions()
 	}

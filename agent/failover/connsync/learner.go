@@ -52,8 +52,10 @@ func (Sockets) OpenLoopback() (Network, error) { return openLoopback() }
 type Config struct {
 	Host
 	Partners Partners
-	// Obstacle returns why the kernel's daemons cannot run for derived sync, or "".
-	Obstacle func() string
+	// Daemons reports whether the kernel's daemons run for derived sync, or why they cannot. Both are zero before the first attempt.
+	Daemons func() (running bool, obstacle string)
+	// Gone returns those of some real servers whose host is dead. alone means that no other director sends hellos.
+	Gone func(ctx context.Context, servers []spec.ServerKey, alone bool) []spec.ServerKey
 	// Table has the kernel's connections.
 	Table iter.Seq[conntable.Entry]
 	// Servers and Remote return ServersOf and RemoteServices for the present configuration. Servers is called for each
@@ -117,6 +119,8 @@ type Learner struct {
 	mu sync.Mutex
 	// configured is the group of the settings, or zero. group is that, or else derivedGroup, or zero.
 	configured, group group
+	// daemonsRan means that the daemons have run since derived sync has needed them.
+	daemonsRan bool
 	// leftPeers is when new settings last ended a session with peers.
 	leftPeers time.Time
 	// session is nil if none runs for the group. failure is why it could not be opened, or has ended.
@@ -148,7 +152,11 @@ func (l *Learner) selectGroup() {
 	defer l.mu.Unlock()
 
 	g, needsDaemons := l.configured, l.NeedsDaemons()
-	if g == (group{}) && needsDaemons && l.Obstacle() == "" {
+	running, obstacle := l.Daemons()
+	l.daemonsRan = needsDaemons && (l.daemonsRan || running)
+
+	// The session does not wait for the daemons, so that a preemption waits for the session.
+	if g == (group{}) && needsDaemons && obstacle == "" {
 		g = derivedGroup()
 	}
 	if g == l.group {

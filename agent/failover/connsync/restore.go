@@ -46,12 +46,6 @@ func (r *restores) add(change func(*restores)) {
 	goroutine.Wake(r.wake)
 }
 
-func mark(set map[serverKey]bool, servers []serverKey) {
-	for _, server := range servers {
-		set[server] = true
-	}
-}
-
 // restoreServers does the pending work until the context is done.
 func (s *session) restoreServers(ctx context.Context) {
 	for {
@@ -113,18 +107,15 @@ func (s *session) sift(first uint32, work restores) (records []record, next uint
 	s.services.mu.RLock()
 	defer s.services.mu.RUnlock()
 
-	hasEnded := func(server serverKey) bool { return work.ended[server] }
-	hasReturned := func(server serverKey) bool { return work.returned[server] }
-
 	c, now := s.cache, s.now()
 	for next = first; int64(next) < int64(len(c.slots)); next++ {
 		switch slot := c.slots[next]; {
 		case next-first == slotsPerLock:
 			return records, next
 		case len(slot.record) == 0 || slot.expires <= now:
-		case len(work.ended) > 0 && s.services.goesTo(slot.record, hasEnded):
+		case len(work.ended) > 0 && s.services.goesTo(slot.record, work.ended):
 			c.remove(slot.record.key(), next)
-		case len(work.returned) > 0 && s.services.goesTo(slot.record, hasReturned):
+		case len(work.returned) > 0 && s.services.goesTo(slot.record, work.returned):
 			records = append(records, slot.record.appendTo(nil, slot.expires-now))
 		}
 	}
@@ -155,7 +146,7 @@ func (s *session) publishIfLocal(e conntable.Entry, r record) {
 // endServers makes all directors forget the connections that this one is about to end. The kernel does not report that, and
 // restored copies would count against the servers when they return.
 func (s *session) endServers(servers []serverKey) {
-	s.schedule(func(r *restores) { mark(r.ended, servers) })
+	s.schedule(func(r *restores) { mark(r.ended, servers...) })
 
 	const serversPerMessage = maxPayload / (addressesAt + 3*16)
 	for some := range slices.Chunk(servers, serversPerMessage) {
@@ -171,7 +162,7 @@ func (s *session) endServers(servers []serverKey) {
 func (s *session) noteEnded(c control) {
 	s.restores.add(func(pending *restores) {
 		for r := range recordsIn(c.records) {
-			pending.ended[serverIn(r)] = true
+			mark(pending.ended, serverIn(r))
 		}
 	})
 }
@@ -199,7 +190,12 @@ func serverIn(r record) serverKey {
 }
 
 // SetRoles takes the VRRP instances that have become active or inactive.
-func (l *Learner) SetRoles(active map[string]bool) { l.services.setRoles(active) }
+func (l *Learner) SetRoles(active map[string]bool) {
+	tookOver := l.services.setRoles(active)
+	if s := l.currentSession(); tookOver && s != nil && s.isDerived() {
+		goroutine.Wake(s.tookOver)
+	}
+}
 
 // Removing implements balance.TableObserver.
 func (l *Learner) Removing(ops []ipvs.Op, expires bool) {
@@ -242,7 +238,7 @@ func (l *Learner) Observed(services []ipvs.ServiceKey, table ipvs.Table) {
 		entered = append(entered, withService...)
 	}
 	if len(entered) > 0 {
-		s.schedule(func(r *restores) { mark(r.returned, entered) })
+		s.schedule(func(r *restores) { mark(r.returned, entered...) })
 	}
 }
 

@@ -124,10 +124,34 @@ func (s *services) need() (needed bool, obstacle string) {
 	return len(s.covered) > 0, obstacle
 }
 
-func (s *services) setRoles(active map[string]bool) {
+// setRoles reports whether a backup has become active.
+func (s *services) setRoles(active map[string]bool) (tookOver bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.Copy(s.active, active)
+
+	for name, is := range active {
+		was, known := s.active[name]
+		tookOver = tookOver || known && !was && is
+		s.active[name] = is
+	}
+	return tookOver
+}
+
+// forwardedServers returns the servers in the table to which this director forwards the clients of covered services.
+func (s *services) forwardedServers() map[spec.ServerKey]serverKey {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	all := map[spec.ServerKey]serverKey{}
+	for service := range s.covered {
+		if !s.forwards(service) {
+			continue
+		}
+		for address := range s.inTable[service] {
+			all[spec.ServerKey{VirtualServer: s.names[service], Address: address}] = serverKey{service, address}
+		}
+	}
+	return all
 }
 
 // remove takes the servers that a write deletes out of the table. It returns those whose clients this director forwards, and
@@ -192,13 +216,18 @@ func (s *services) forwards(key ipvs.ServiceKey) bool {
 		return false
 	}
 
+	// A firewall mark may match the VIPs of any instance, so another director may forward some of its clients.
+	matchesAnyVIP := v.FirewallMark != 0 && v.Follow == ""
+	found := false
 	for name, instance := range s.desired.VRRPInstances {
-		matchesAnyVIP := v.FirewallMark != 0 && v.Follow == ""
-		if s.active[name] && (matchesAnyVIP || v.Follow == name || slices.Contains(instance.VIPs(), v.Address)) {
-			return true
+		if matchesAnyVIP || v.Follow == name || slices.Contains(instance.VIPs(), v.Address) {
+			if !s.active[name] {
+				return false
+			}
+			found = true
 		}
 	}
-	return false
+	return found
 }
 
 // translates reports whether a service has source NAT. The caller must hold mu.
@@ -254,18 +283,28 @@ func (s *services) has(key ipvs.ServiceKey) bool {
 	return isOurs
 }
 
-// goesTo reports whether the server of a record passes a test. The caller must hold mu.
-func (s *services) goesTo(r record, test func(serverKey) bool) bool {
+// goesTo reports whether the server of a record is in a set that mark has filled. The caller must hold mu.
+func (s *services) goesTo(r record, servers map[serverKey]bool) bool {
 	service, found := s.serviceOf(r)
-	return found && hasServer(service, r, func(address netip.AddrPort) bool { return test(serverKey{service, address}) })
+	server := r.endpoint(serverEndpoint)
+	return found && (servers[serverKey{service, server}] || servers[serverKey{service, onAnyPort(server)}])
 }
 
-// hasServer reports whether one of the real servers that a record can belong to passes a test.
-func hasServer(service ipvs.ServiceKey, r record, test func(netip.AddrPort) bool) bool {
-	// A server may take all ports, and FTP's data connections have other ports than their service.
-	server := r.endpoint(serverEndpoint)
-	onPort := func(port uint16) bool { return test(netip.AddrPortFrom(server.Addr(), port)) }
-	return test(server) || onPort(0) || service.Address.Port() == ftpPort && onPort(ftpPort)
+// mark adds servers to a set.
+func mark(set map[serverKey]bool, servers ...serverKey) {
+	for _, server := range servers {
+		set[server] = true
+		if hasManyPorts(server.service) {
+			set[serverKey{server.service, onAnyPort(server.address)}] = true
+		}
+	}
+}
+
+func onAnyPort(server netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(server.Addr(), 0) }
+
+// hasManyPorts is true for a firewall mark, port 0 and FTP. Their connections and templates need not have the port of their server.
+func hasManyPorts(service ipvs.ServiceKey) bool {
+	return service.Address.Port() == 0 || service.Address.Port() == ftpPort
 }
 
 // filter decides about the records of one message, while services.mu is held. Consecutive records often have the same service, so
@@ -293,10 +332,31 @@ func (f *filter) covers(r record) bool {
 // mayFeed reports whether derived sync may give a record to the kernel. A connection whose server is not in the table would stay
 // unbound: with a tunnel it drops every packet, and otherwise it forwards them even to a fenced server.
 func (f *filter) mayFeed(r record) bool {
-	return f.covers(r) && hasServer(f.service, r, func(address netip.AddrPort) bool {
-		_, inTable := f.inTable[address]
-		return inTable
-	})
+	if !f.covers(r) {
+		return false
+	}
+
+	server := r.endpoint(serverEndpoint)
+	if _, isBound := f.inTable[server]; isBound {
+		return true
+	}
+	if _, takesAllPorts := f.inTable[onAnyPort(server)]; takesAllPorts {
+		return true
+	}
+	return hasManyPorts(f.service) && f.mayStayUnbound(server.Addr())
+}
+
+// mayStayUnbound reports whether a host is a server on another port, and an unbound connection to it works and does no harm.
+func (f *filter) mayStayUnbound(host netip.Addr) bool {
+	name := f.services.names[f.service]
+	service := f.services.desired.VirtualServers[name]
+
+	for address, destination := range f.inTable {
+		if address.Addr() == host {
+			return destination.Forwarding != ipvs.Tunnel && !service.Fences(f.services.desired.RealServers[name][address])
+		}
+	}
+	return false
 }
 
 // SyncedPart returns a state with only the virtual servers whose connections are synced.

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -192,6 +193,28 @@ func TestFilteredMessageHasOnlyTheRecordsThatPass(t *testing.T) {
 		const earlier = "earlier"
 		if got := appendFiltered([]byte(earlier), tt.message, testSyncID, record.isOpen); !bytes.Equal(got, append([]byte(earlier), tt.want...)) {
 			t.Errorf("%s: %x, want %x after %q", name, got, tt.want, earlier)
+		}
+	}
+}
+
+// With nat and persistence, the kernel keeps the client's port, and the template has none.
+func TestRecordWithAnotherPortThanItsServerIsFedUnlessThatIsFenced(t *testing.T) {
+	marked := spec.VirtualServer{FirewallMark: 7, Recommended: true, DrainTimeout: spec.Duration(time.Minute)}
+	fenced := marked
+	fenced.OnFailure, fenced.DrainTimeout = spec.Remove, 0
+
+	for want, service := range map[bool]spec.VirtualServer{true: marked, false: fenced} {
+		s := newServices()
+		s.set(withInstance(t, map[string]spec.VirtualServer{"marked": service}))
+		s.program(ipvs.MarkKey(7, ipvs.IPv4), "192.0.2.21:82")
+
+		for _, server := range []string{"192.0.2.21:83", "192.0.2.21:0"} {
+			if fed := s.newFilter().mayFeed(recordTo("192.0.2.100:83", server, 7)); fed != want {
+				t.Errorf("a record to %s is fed: %t, want %t", server, fed, want)
+			}
+		}
+		if s.newFilter().mayFeed(recordTo("192.0.2.100:83", "192.0.2.22:83", 7)) {
+			t.Error("a record to another host is fed")
 		}
 	}
 }

@@ -84,6 +84,8 @@ type session struct {
 	// due wakes the goroutine that learns, and chunks has the responses for it.
 	due    chan struct{}
 	chunks chan control
+	// tookOver wakes watchInherited.
+	tookOver chan struct{}
 
 	// mu guards the remaining fields, and the contents of the cache and the peers.
 	mu       sync.Mutex
@@ -144,6 +146,7 @@ func newSession(c Config, n Network, syncID uint8, services *services) *session 
 		began:        time.Now(),
 		due:          make(chan struct{}, 1),
 		chunks:       make(chan control, 2*window),
+		tookOver:     make(chan struct{}, 1),
 		cache:        newCache(MaxRecords),
 		peers:        map[peerID]*peer{},
 		early:        map[key]struct{}{},
@@ -183,6 +186,7 @@ func (s *session) run(ctx context.Context) error {
 	s.seed(ctx)
 	tasks.Go(func() { s.learn(ctx) })
 	tasks.Go(func() { s.restoreServers(ctx) })
+	tasks.Go(func() { s.watchInherited(ctx) })
 	tasks.Go(func() {
 		defer stopListening()
 		s.assist(ctx)

@@ -55,6 +55,16 @@ func (g *Guard) MayRun() bool {
 	return !errors.Is(err, ErrNotRunning)
 }
 
+// Syncs reports whether a keepalived with lvs_sync_daemon still runs. It relies on the last look, which Survey repeats, because
+// listing the processes is expensive.
+func (g *Guard) Syncs() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	settings := g.seen.managed.IPVSSettings
+	return settings != nil && settings.ConnectionSync != nil && g.seen.runs()
+}
+
 // Excuse removes the errors that take a VIP of keepalived for the host's own address. Their remedy, to delete the address, would
 // cause an outage. errs are from the check of the host's links, which has no other error for a single VIP.
 func (g *Guard) Excuse(v spec.VRRPInstance, errs spec.FieldErrors) (kept spec.FieldErrors) {

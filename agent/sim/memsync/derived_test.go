@@ -69,7 +69,8 @@ func startDeriver(t *testing.T, n *Network, name string) *deriver {
 		RealServers: map[string]map[netip.AddrPort]spec.RealServer{"web": {webServer: {}}},
 	}
 	d.learner = connsync.New(connsync.Config{
-		Host: d.Host, Partners: d, Obstacle: func() string { return "" },
+		Host: d.Host, Partners: d, Daemons: func() (bool, string) { return true, "" },
+		Gone:  func(context.Context, []spec.ServerKey, bool) []spec.ServerKey { return nil },
 		Table: d.All(), Conntrack: d.Host, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers:  func() connsync.Servers { return connsync.ServersOf(desired) },
 		Sources:  func() connsync.Sources { return connsync.SourcesOf(desired) },

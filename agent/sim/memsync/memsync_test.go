@@ -44,7 +44,8 @@ func startLearner(t *testing.T, h *Host) *connsync.Learner {
 		return connsync.Destination{Server: server, Method: spec.NAT}, true
 	}
 	l := connsync.New(connsync.Config{
-		Host: h, Partners: noPartners{}, Obstacle: func() string { return "" },
+		Host: h, Partners: noPartners{}, Daemons: func() (bool, string) { return true, "" },
+		Gone:  func(context.Context, []spec.ServerKey, bool) []spec.ServerKey { return nil },
 		Table: h.All(), Conntrack: h, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers:  func() connsync.Servers { return servers },
 		Sources:  func() connsync.Sources { return func(byte, netip.AddrPort) netip.Addr { return source } },

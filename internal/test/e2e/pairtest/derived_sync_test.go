@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -196,6 +197,9 @@ func TestBackupKeepsItsCopiesThroughAFailureOfItsOwnCheck(t *testing.T) {
 	}
 }
 
+const checkedService = `{"address":"192.0.2.100","port":7,"scheduler":"rr","forwarding_method":"dr",
+	"recommended":true,"on_failure":"remove","health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`
+
 // newCheckedPair has one service by dr, whose servers leave the table when their check fails.
 func newCheckedPair(t *testing.T, settings string) *syncedPair {
 	t.Helper()
@@ -210,8 +214,7 @@ func newCheckedPair(t *testing.T, settings string) *syncedPair {
 	for priority, d := range map[int]*director.Director{150: p.D1, 100: p.D2} {
 		p.boot(t, d)
 		put(t, d, "/v1/ipvs-settings", settings)
-		put(t, d, "/v1/virtual-servers/echo", `{"address":"192.0.2.100","port":7,"scheduler":"rr","forwarding_method":"dr",
-			"recommended":true,"on_failure":"remove","health_check":{"interval":"500ms","timeout":"400ms","fall":3,"tcp":{}}}`)
+		put(t, d, "/v1/virtual-servers/echo", checkedService)
 		put(t, d, "/v1/virtual-servers/echo/real-servers", `{"servers":{"192.0.2.21:7":{},"192.0.2.22:7":{}}}`)
 		put(t, d, "/v1/vrrp-instances/web", fmt.Sprintf(`{"virtual_router_id":51,"interface":"eth0","priority":%d,"virtual_addresses":[%q]}`, priority, vip))
 	}
@@ -238,4 +241,50 @@ func TestDerivedSyncOutlivesTheAddressOfItsDaemon(t *testing.T) {
 
 	third := p.openIdle(t)
 	wantConnections(t, p.D2, len(first)+len(second)+len(third))
+}
+
+func TestClientsOfAServerThatDiesWithTheActiveDirectorAreReset(t *testing.T) {
+	testmark.Long(t)
+	p := newCheckedPair(t, `{}`)
+	for _, d := range p.Directors {
+		put(t, d, "/v1/virtual-servers/echo", strings.Replace(checkedService, `"remove"`, `"quiesce"`, 1))
+	}
+	idle := p.openIdle(t)
+	wantConnections(t, p.D2, len(idle))
+
+	if err := p.Servers[0].Host.Cut(); err != nil {
+		t.Fatal(err)
+	}
+	p.crash(t)
+	wantConnections(t, p.D2, len(idle)/2)
+	lab.Eventually(t, "the closed connections have expired", func() bool {
+		return !strings.Contains(mustRun(t, p.D2.Host, "cat /proc/net/ip_vs_conn"), "CLOSE")
+	})
+
+	reset := 0
+	for _, conn := range idle {
+		if err := traffic.Echo(conn); errors.Is(err, syscall.ECONNRESET) {
+			reset++
+		} else if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if reset != len(idle)/2 {
+		t.Errorf("%d of %d connections were reset, want those of one server", reset, len(idle))
+	}
+}
+
+func TestDerivedSyncLeavesNoDaemonBehind(t *testing.T) {
+	testmark.Long(t)
+	p := newCheckedPair(t, `{}`)
+	if daemons := mustRun(t, p.D2.Host, "ipvsadm -L --daemon"); !strings.Contains(daemons, "mcast=lo") {
+		t.Fatalf("the daemons are %q", daemons)
+	}
+
+	if err := p.D2.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	if left := mustRun(t, p.D2.Host, "ipvsadm -L --daemon; cat /proc/sys/net/ipv4/vs/sync_refresh_period"); left != "0\n" {
+		t.Errorf("the agent has left %q", left)
+	}
 }
