@@ -24,7 +24,7 @@ func registerConnectionSync(h huma.API, a *api, open func() (*connsync.Stream, e
 		Summary:     "Stream the connections of the recommended virtual servers; partners use it",
 		Description: "The format is private to the agents.",
 		Responses: map[string]*huma.Response{
-			"200": {Description: "OK", Content: map[string]*huma.MediaType{byteStream: {Schema: &huma.Schema{Type: huma.TypeString, Format: "binary"}}}},
+			"200": {Description: "OK", Content: map[string]*huma.MediaType{byteStream: {Schema: &huma.Schema{Type: huma.TypeString, Description: "frames of sync messages"}}}},
 			"409": {Description: "this director derives no connection sync"},
 			"503": {Description: "too many requests are waiting: retry after Retry-After"},
 		},

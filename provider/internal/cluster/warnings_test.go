@@ -25,7 +25,7 @@ func TestDirectorsOfDifferentVersionsAreNamed(t *testing.T) {
 // An apply must not report its own first half.
 func TestMomentaryWarningIsNotPassedOnAfterAWrite(t *testing.T) {
 	t.Parallel()
-	for _, code := range []spec.WarningCode{spec.WarningMissingReference, spec.WarningSyncUnavailable, spec.WarningSyncImpaired} {
+	for _, code := range []spec.WarningCode{spec.WarningMissingReference, spec.WarningSyncImpaired} {
 		wantPassedOnOnlyBeforeAWrite(t, code)
 	}
 }
@@ -46,5 +46,17 @@ func wantPassedOnOnlyBeforeAWrite(t *testing.T, code spec.WarningCode) {
 		if passedOn == hasWritten {
 			t.Errorf("%s, hasWritten = %t: got %v", code, hasWritten, diags)
 		}
+	}
+}
+
+func TestNoticeIsNotPassedOn(t *testing.T) {
+	t.Parallel()
+	d := NewDirector(nil)
+	d.read = &spec.Snapshot{WarningFields: spec.Warnings{{Code: spec.WarningSyncUnavailable}}.Fields()}
+
+	var diags diag.Diagnostics
+	(&Cluster{Directors: map[string]*Director{"d1": d}}).AddDirectorWarnings(&diags, []*Director{d})
+	if slices.ContainsFunc(diags, func(w diag.Diagnostic) bool { return w.Summary() == "Director Reports a Warning" }) {
+		t.Errorf("got %v", diags)
 	}
 }
