@@ -23,7 +23,7 @@ type serverKey struct {
 
 // services knows which services derived sync covers, and which servers the kernel's table has.
 //
-// A server leaves inTable before it leaves the kernel, and enters it afterward. So whoever holds mu for reading may feed the
+// A server leaves inTable before it leaves the kernel, and enters it afterward. So a caller that holds mu for reading may feed the
 // records of the servers in it. The lock of a session is taken before mu.
 type services struct {
 	mu      sync.RWMutex
