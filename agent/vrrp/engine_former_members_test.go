@@ -62,9 +62,7 @@ func TestEngine_DeletedInstanceLeavesNoWaitForItsLink(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := vrrp.NewMemoryNetwork()
 		network.SetForwarding(func() bool { return false }) // no other host sends anything
-		d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{})
-		synctest.Wait()
-		d.engine.LinkUpHold = time.Minute
+		d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{}, func(c *vrrp.Config) { c.LinkUpHold = time.Minute })
 		working := map[string]spec.VRRPInstance{"outside": sides(150)["outside"]}
 
 		d.set(working)

@@ -115,13 +115,11 @@ func TestEngine_UsesTrackResultsOfThePreviousProcess(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "traces")
 		network := vrrp.NewMemoryNetwork()
 		begin := func() *director {
-			d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{})
 			traces, err := vrrp.OpenTimestamps(path)
 			if err != nil {
 				t.Fatal(err)
 			}
-			d.engine.Timestamps = traces
-			return d
+			return start(t, network, "192.0.2.11/24", &link.MemoryLedger{}, func(c *vrrp.Config) { c.Timestamps = traces })
 		}
 		v := instance(150)
 		v.TrackScripts = map[string]spec.Track{"gateway": {}, "disk": {Weight: -30}}

@@ -23,12 +23,11 @@ func TestEngine_AdvertsContinueWhileSuspended(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		network := vrrp.NewMemoryNetwork()
-		d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{})
 		traces, err := vrrp.OpenTimestamps(filepath.Join(t.TempDir(), "traces"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		d.engine.Timestamps = traces
+		d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{}, func(c *vrrp.Config) { c.Timestamps = traces })
 		peer := start(t, network, "192.0.2.12/24", &link.MemoryLedger{})
 		d.set(web(steady(150)))
 		eventually(t, "it is active", d.is(spec.InstanceActive))

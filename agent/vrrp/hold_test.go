@@ -15,8 +15,7 @@ import (
 // awaiting starts an engine with a startup hold.
 func awaiting(t *testing.T, network vrrp.Network, atMost time.Duration) *director {
 	t.Helper()
-	d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{})
-	d.engine.StartupHold = atMost
+	d := start(t, network, "192.0.2.11/24", &link.MemoryLedger{}, func(c *vrrp.Config) { c.StartupHold = atMost })
 	d.services.set("awaited", true)
 	return d
 }
