@@ -25,7 +25,7 @@ resource "lvs_virtual_server" "test" {
 	stored := func(want bool) func() {
 		return func() {
 			for name, d := range directors {
-				if got := d.store.Desired().VirtualServers["web"].HealthCheck.RequireVIP; got != want {
+				if got := d.store.Desired().VirtualServers["web"].HealthCheck.RequiresVIP(); got != want {
 					t.Errorf("require_vip on %s is %t, want %t", name, got, want)
 				}
 			}
@@ -34,7 +34,7 @@ resource "lvs_virtual_server" "test" {
 	drift := func() {
 		v := directors["d2"].store.Desired().VirtualServers["web"]
 		v.HealthCheck = new(*v.HealthCheck)
-		v.HealthCheck.RequireVIP = false
+		v.HealthCheck.RequireVIP = nil
 		directors["d2"].change(spec.KindVirtualServer, "web", v)
 	}
 	required := config("dr", "require_vip = true")

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,8 +55,12 @@ type Config struct {
 	// Weights returns the weight that a server's check script has set. ok is false if there is none.
 	Weights func(spec.ServerKey) (weight int, ok bool)
 	// Full reports whether a server's check has found no free connection slot.
-	Full   func(spec.ServerKey) bool
-	Ledger Ledger
+	Full func(spec.ServerKey) bool
+	// Refuted reports whether a server's failure is certainly its own, and not that of its check.
+	Refuted func(spec.ServerKey) bool
+	// Unresponsive returns the servers of a virtual server that fail their derived probes, with the reasons.
+	Unresponsive func(service string) map[netip.AddrPort]string
+	Ledger       Ledger
 	// Adoptions has the services that still keep the real servers of another program.
 	Adoptions Ledger
 	Places    Places
@@ -93,6 +98,7 @@ type Balancer struct {
 	checks   Checks
 	weights  func(spec.ServerKey) (int, bool)
 	full     func(spec.ServerKey) bool
+	derived  derivedEvidence
 	drains   Drains
 	log      *slog.Logger
 	interval time.Duration
@@ -163,6 +169,7 @@ func New(c Config) *Balancer {
 		checks:   c.Checks,
 		weights:  c.Weights,
 		full:     c.Full,
+		derived:  derivedEvidence{refuted: c.Refuted, unresponsive: c.Unresponsive},
 		drains:   &boundedDrains{disk: c.Drains},
 		log:      c.Log,
 		interval: c.ResyncInterval,

@@ -44,3 +44,17 @@ func (s *observation) servicesWhere(keep func(ipvs.ServiceKey) bool) (services [
 	}
 	return services
 }
+
+// MayShareTable reports whether another program has IPVS services, or may have, because no pass has read the table yet. It does not
+// block.
+func (b *Balancer) MayShareTable() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+
+	for key := range b.observed.table {
+		if _, isLeftover := b.observed.leftovers[key]; b.observed.names[key] == "" && !isLeftover {
+			return true
+		}
+	}
+	return b.observed.version == ""
+}

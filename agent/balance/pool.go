@@ -23,6 +23,8 @@ type poolState struct {
 	open tier
 	// onlyNewcomers is set if that tier has no established server, so that its newcomers fail open instead.
 	onlyNewcomers bool
+	// onlySpared is set if the fail-open is the narrow one.
+	onlySpared bool
 	// anyPasses is set while a server that may take connections passes its check.
 	anyPasses bool
 	// hasRoom is set while a healthy server that takes connections is not full. Full ones then get no new connections.
@@ -67,6 +69,10 @@ func (p poolState) forces(server spec.RealServer, state serverState) bool {
 		return false
 	}
 
+	if p.onlySpared {
+		return state.spared
+	}
+
 	// A newcomer failed while other servers passed the same check, so the check is probably right about it.
 	return !state.newcomer || p.onlyNewcomers
 }
@@ -92,6 +98,12 @@ func (p poolState) next(v *spec.VirtualServer, c poolCount) poolState {
 	primary, backup := c.primary.candidates(), c.backup.candidates()
 	backupsRestoreQuorum := backups != quorumCount{} && next.passing != spec.Unhealthy
 	switch {
+	case v.FailOpen.IsNarrow():
+		if next.passing == spec.Unhealthy && c.sparedTier() != noTier {
+			next.open, next.onlySpared = c.sparedTier(), true
+			next.health = spec.Healthy
+		}
+
 	case primary.servers == 0 && backup.failsOpen(v.FailOpen, p.open == backupTier):
 		next.open = backupTier
 		next.onlyNewcomers = c.backup.established.servers == 0
@@ -142,6 +154,17 @@ type poolCount struct{ primary, backup tierCount }
 type tierCount struct {
 	weights                quorumCount
 	established, newcomers serverCount
+	anySpared              bool
+}
+
+func (c *poolCount) sparedTier() tier {
+	switch {
+	case c.primary.anySpared:
+		return primaryTier
+	case c.backup.anySpared:
+		return backupTier
+	}
+	return noTier
 }
 
 // candidates returns the servers that fail open counts and sends to. It ignores newcomers unless there are no others.
@@ -163,6 +186,7 @@ func (c *poolCount) add(of tier, weight int, state serverState) {
 	}
 
 	t.weights = t.weights.add(weight, state.health)
+	t.anySpared = t.anySpared || state.spared
 	if state.newcomer {
 		t.newcomers.add(weight, state)
 	} else {

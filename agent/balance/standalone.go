@@ -2,6 +2,7 @@ package balance
 
 import (
 	"log/slog"
+	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -20,6 +21,8 @@ func Standalone(k Kernel, checks Checks, ledger Ledger, log *slog.Logger) Config
 
 		Weights:         func(spec.ServerKey) (int, bool) { return 0, false },
 		Full:            func(spec.ServerKey) bool { return false },
+		Refuted:         func(spec.ServerKey) bool { return false },
+		Unresponsive:    func(string) map[netip.AddrPort]string { return nil },
 		Barred:          func(string) string { return "" },
 		Modules:         func() (ipvs.Modules, error) { return nil, nil },
 		EndsConnections: func() bool { return false },

@@ -47,13 +47,21 @@ type serverState struct {
 	idle bool
 	// full is set if the server's database has no free connection slot. It still counts as healthy.
 	full bool
+
+	// veto is why a derived probe keeps a server out although its own check passes, or "".
+	veto string
+	// served is when an unhealthy server last got new connections. It is forgotten once other servers have served without it.
+	served time.Time
+	// spared is set if the narrow fail-open may keep the server.
+	spared bool
 }
 
-// reading is the kernel's table at one moment.
+// reading is the kernel's table at one moment, with the evidence for recommended virtual servers.
 type reading struct {
-	table ipvs.Table
-	stats ipvs.Stats
-	at    time.Time
+	table   ipvs.Table
+	stats   ipvs.Stats
+	at      time.Time
+	derived derivedEvidence
 }
 
 // next returns the states for the current check results. A new server without a result takes its state from the kernel's
@@ -123,21 +131,33 @@ func (s states) nextOf(
 		history.working = serviceHealthInTable(v, service) == spec.Healthy
 	}
 
-	next = make(map[netip.AddrPort]serverState, len(servers))
-	for address, server := range servers {
-		key := spec.ServerKey{VirtualServer: name, Address: address}
-		checked := checkedHealth(&v, server, key, health)
-		weight := server.Weight
-		if _, drained := drains[address]; drained {
-			weight = 0
+	resultOf := func(address netip.AddrPort) (was serverState, checked spec.Health, weight int) {
+		server := servers[address]
+		checked = checkedHealth(&v, server, spec.ServerKey{VirtualServer: name, Address: address}, health)
+		if _, drained := drains[address]; !drained {
+			weight = server.Weight
 		}
 
 		was, known := previous[address]
 		if !known {
 			was = history.firstState(&v, address, server, checked)
 		}
+		return was, checked, weight
+	}
+	vetoes := r.derived.vetoes(name, &v, servers, resultOf)
+
+	next = make(map[netip.AddrPort]serverState, len(servers))
+	for address, server := range servers {
+		key := spec.ServerKey{VirtualServer: name, Address: address}
+		was, checked, weight := resultOf(address)
+		was.veto = vetoes[address]
+		checked = was.withVeto(checked)
+
 		state := was.after(checked)
 		state.idle = weight == 0
+		if v.FailOpen.IsNarrow() {
+			state = r.derived.spare(&v, key, server, pool, was, state, r.at)
+		}
 		next[address] = state
 		count.add(tierOf(server), weight, state)
 
@@ -186,6 +206,14 @@ func (s serverState) after(checked spec.Health) serverState {
 		s.joined = true
 	}
 	return s
+}
+
+// withVeto returns the result of a server's check as the derived probes leave it.
+func (s serverState) withVeto(checked spec.Health) spec.Health {
+	if s.veto != "" && checked == spec.Healthy {
+		return spec.Unhealthy
+	}
+	return checked
 }
 
 // checkedHealth returns the result of a server's check. A server without a check is healthy.

@@ -87,7 +87,7 @@ func (b *Balancer) Service(name string) (up, known bool) {
 // servers, so it should get traffic only if no other director does better.
 func (b *Balancer) LastResort(name string) bool {
 	b.mu.Lock()
-	possible := b.desired != nil && b.desired.VirtualServers[name].FailOpen != nil
+	possible := b.desired != nil && b.desired.VirtualServers[name].FailOpen.IsOn()
 	b.mu.Unlock()
 	return possible && b.currentPool(name).lastResort
 }
@@ -120,14 +120,26 @@ func (b *Balancer) currentPool(name string) poolState {
 
 	desired = b.withScriptWeights(desired, seen.table)
 	v := desired.VirtualServers[name]
-	var count poolCount
-	for address, server := range desired.RealServers[name] {
+	servers, pool := desired.RealServers[name], seen.states.services[name]
+	resultOf := func(address netip.AddrPort) (was serverState, checked spec.Health, weight int) {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
-		state := seen.states.server(key).after(checkedHealth(&v, server, key, b.health))
-		count.add(tierOf(server), activeWeight(desired, key, server), state)
+		return seen.states.server(key), checkedHealth(&v, servers[address], key, b.health), activeWeight(desired, key, servers[address])
+	}
+	vetoes := b.derived.vetoes(name, &v, servers, resultOf)
+
+	var count poolCount
+	for address, server := range servers {
+		was, checked, weight := resultOf(address)
+		was.veto = vetoes[address]
+
+		state := was.after(was.withVeto(checked))
+		if v.FailOpen.IsNarrow() {
+			state = b.derived.spare(&v, spec.ServerKey{VirtualServer: name, Address: address}, server, pool, was, state, time.Now())
+		}
+		count.add(tierOf(server), weight, state)
 	}
 
-	return seen.states.services[name].next(&v, count)
+	return pool.next(&v, count)
 }
 
 // Awaited returns the sorted virtual servers on these addresses whose health is not known yet. Without addresses it
@@ -314,6 +326,10 @@ func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *obser
 		checked, reason := spec.Healthy, ""
 		if v.Resolve(wanted).HealthCheck != nil {
 			checked, reason = b.checks.Server(spec.ServerKey{VirtualServer: name, Address: address})
+		}
+
+		if withVeto := servers[address].withVeto(checked); withVeto != checked {
+			checked, reason = withVeto, servers[address].veto
 		}
 
 		state := servers[address].after(checked)

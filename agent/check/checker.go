@@ -137,6 +137,14 @@ func (c *Checker) Weight(key spec.ServerKey) (weight int, ok bool) {
 	return 0, false
 }
 
+// Refuted reports whether a real server's last failures are certainly its own, and not those of its check.
+func (c *Checker) Refuted(key spec.ServerKey) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	t, known := c.servers.Get(key)
+	return known && t.refuted
+}
+
 // Script reports whether a check script passes. known is false before its first result. The last result of a deleted
 // script is kept while the priority of an instance depends on it.
 func (c *Checker) Script(name string) (passing, known bool) {

@@ -35,7 +35,7 @@ func TestServersOfAVirtualServerShareTheirMethod(t *testing.T) {
 
 func TestVIPProbeFollowsChangesOfTheService(t *testing.T) {
 	t.Parallel()
-	d := checked(cluster(one), func(v *spec.HealthCheck) { v.RequireVIP = true })
+	d := checked(cluster(one), func(v *spec.HealthCheck) { v.RequireVIP = new(true) })
 	service, c := d.VirtualServers["web"], New(Standalone(AlwaysHealthy{}))
 	service.Address, service.Port, service.Protocol = netip.MustParseAddr("192.0.2.100"), 80, spec.TCP
 	for i, change := range []func(){

@@ -46,9 +46,15 @@ func (c *Checker) recordForTarget(t *target, r result, changes *healthChanges) {
 		c.logOf(t).Warn("check is inconclusive", "reason", r.err)
 	}
 
-	before := t.counter.health
+	before, wasRefuted := t.counter.health, t.refuted
 	c.reviewRole(t, r)
 	healthChanged := t.record(r)
+
+	// That decides whether an unhealthy server may fail open.
+	if t.refuted != wasRefuted && t.counter.health == spec.Unhealthy && !t.id.isScript() {
+		changes.add(t.id)
+	}
+
 	if healthChanged {
 		c.reportHealth(t, before)
 		changes.add(t.id)

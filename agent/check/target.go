@@ -45,6 +45,8 @@ type target struct {
 	// changed is when the health last changed.
 	changed time.Time
 	flaps   flaps
+	// refuted is set once a failure has shown the server itself to be at fault. A timeout shows nothing, and leaves it as it is.
+	refuted bool
 	// weight is from the last successful round, or nil for the configured weight.
 	weight *int
 
@@ -176,6 +178,10 @@ func (t *target) count(r result) {
 	if r.conclusive() {
 		t.lastConclusive = conclusiveRoundOf(r)
 		t.roleDoubt = roleDoubt{}
+	}
+
+	if !probe.IsTimeout(r.err) {
+		t.refuted = r.err != nil && !probe.MayMislead(r.err)
 	}
 
 	before := t.counter.health

@@ -84,7 +84,7 @@ func onOtherVIP(v *spec.VirtualServer)      { v.Address = netip.MustParseAddr(ot
 func onPort81(v *spec.VirtualServer)        { v.Port = 81 }
 func usingNAT(v *spec.VirtualServer)        { v.ForwardingMethod = spec.NAT }
 func failingOpen(v *spec.VirtualServer)     { v.FailOpen = &spec.FailOpen{} }
-func requiringVIP(v *spec.VirtualServer)    { v.HealthCheck.RequireVIP = true }
+func requiringVIP(v *spec.VirtualServer)    { v.HealthCheck.RequireVIP = new(true) }
 func withoutDraining(v *spec.VirtualServer) { v.DrainTimeout = 0 }
 
 func withSorryServer(v *spec.VirtualServer) {

@@ -4,6 +4,10 @@ import (
 	"context"
 	"errors"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/liveness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/unanswered"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
@@ -43,6 +47,7 @@ const (
 	ledgerLineage   = "lineage"
 	ledgerOverrides = "lineage_overrides"
 	ledgerGateways  = "gateways"
+	ledgerLiveness  = "liveness"
 	ledgerRouters   = "routers"
 	ledgerDrains    = "vip_drains"
 )
@@ -106,6 +111,7 @@ func (a *assembler) assembleCommits() {
 
 	a.applier = apply.New(s)
 	s.Running = a.applier.Running
+	s.Derived, s.ReviewFacts = a.applier.Derived, a.applier.ReviewFacts
 	s.ReleasedLately = a.applier.ReleasedLately
 
 	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
@@ -141,6 +147,19 @@ func (a *assembler) assembleBalancing() {
 		Elected:     s.Waker(system.LeaderElected),
 	})
 
+	s.Liveness = liveness.New(liveness.Config{
+		Running:   s.Running,
+		VIPs:      h.VIPs,
+		Datagrams: h.Prober,
+		Table:     system.Observed{System: s}.Table,
+		Directors: s.DirectorAddresses,
+		IsSloppy:  func() bool { return s.Settings.IsSloppy() },
+		Findings:  func() map[string]unanswered.Finding { return s.Unanswered.Findings() },
+		Ledger:    store.LedgerOf[liveness.Record](s.Store, ledgerLiveness),
+		Changed:   s.HealthChanged,
+		Log:       s.Log,
+	})
+
 	s.Balancer = balance.New(balance.Config{
 		Kernel:          h.Table,
 		Modules:         h.Modules,
@@ -153,6 +172,9 @@ func (a *assembler) assembleBalancing() {
 		Checks:   s.Checker,
 		Weights:  s.Checker.Weight,
 		Full:     s.Checker.Full,
+		Refuted:  s.Checker.Refuted,
+
+		Unresponsive: s.Liveness.Unresponsive,
 
 		Drains:    drains{s.Store},
 		Ledger:    store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices),
@@ -229,6 +251,10 @@ func (a *assembler) assembleKernelSettings() {
 	settings.DerivedSync = s.Learner.NeedsDaemons
 	settings.KeepalivedSyncs = h.Keepalived.Syncs
 	settings.DerivedSyncChanged = s.Waker(system.SyncDaemonsChanged)
+	settings.Survey = func() recommended.Survey { return recommended.SurveyOf(s.Running()) }
+	settings.InterfaceSysctls, settings.Translates = s.InterfaceSysctls, s.Translates
+	settings.MayShareIPVS = s.Balancer.MayShareTable
+	settings.Passed = s.Waker(system.SettingsPassed)
 	s.Settings = ipvssettings.New(settings)
 
 	s.Rules = ruleset.New(ruleset.Config{

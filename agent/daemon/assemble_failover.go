@@ -139,7 +139,7 @@ func (a *assembler) assembleLineage() {
 	s := a.sys
 
 	s.Lineage = lineage.New(lineage.Config{
-		Desired:   s.Store.Desired,
+		Desired:   s.Running,
 		Partners:  s.Partners.Known,
 		Status:    s.Partners.Status,
 		Prompt:    s.Partners.DeliverReview,

@@ -63,6 +63,7 @@ func (a *Agent) tasks() tasks {
 		{observing, "pick successors", s.Arbiter.Run},
 		{observing, "test the clients' path", s.Witness.Run},
 		{observing, "find unanswered clients", s.Unanswered.Run},
+		{observing, "probe real servers", s.Liveness.Run},
 		{observing, "probe the neighbors", s.Reach.Run},
 		{observing, "find other hosts with a VIP", s.Strangers.Run},
 		{observing, "watch the shutdown unit", neverFails(a.watchShutdownUnit)},

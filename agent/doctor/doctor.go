@@ -84,6 +84,7 @@ func Causes() []Cause {
 		unitDisabled(),
 		scriptDiffers(),
 		unprotected(),
+		leftOut(),
 	}
 }
 

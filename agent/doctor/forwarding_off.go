@@ -3,6 +3,12 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -31,8 +37,10 @@ func findForwardingOff(_ context.Context, d *Director) (all spec.Warnings, _ err
 			continue
 		}
 
-		server, ok := d.firstServer(func(key spec.ServerKey, _ *spec.VirtualServer, method spec.ForwardingMethod) bool {
-			return method == spec.NAT && spec.FamilyOf(key.Address.Addr()) == kind.family
+		forwardsFrom := d.forwardingInterfaces()
+		server, ok := d.firstServer(func(key spec.ServerKey, service *spec.VirtualServer, method spec.ForwardingMethod) bool {
+			server := key.Address.Addr()
+			return method == spec.NAT && spec.FamilyOf(server) == kind.family && !forwardsFrom(service, server)
 		})
 		if !ok {
 			continue
@@ -49,4 +57,23 @@ func findForwardingOff(_ context.Context, d *Director) (all spec.Warnings, _ err
 		all = append(all, w)
 	}
 	return all, nil
+}
+
+// forwardingInterfaces returns a test for the servers whose responses an interface forwards, although the host does not.
+func (d *Director) forwardingInterfaces() func(*spec.VirtualServer, netip.Addr) bool {
+	isLeftOut := slices.ContainsFunc(d.Status.DerivedSysctls, func(s spec.DerivedSysctl) bool {
+		return strings.HasSuffix(s.Name, ".forwarding") && s.LeftOut != ""
+	})
+
+	var networks []netip.Prefix
+	for name, i := range d.Status.Facts.Interfaces {
+		if on, err := sysctl.IPv4Conf(name, "forwarding").Int(); err == nil && on != 0 {
+			networks = append(networks, i.Addresses...)
+		}
+	}
+
+	return func(service *spec.VirtualServer, server netip.Addr) bool {
+		isAttached := server.Is4() && slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(server) })
+		return isAttached || recommended.DerivesForwarding(d.Desired, service) && !isLeftOut
+	}
 }

@@ -137,6 +137,8 @@ func (h *host) Settings() agenthost.Settings {
 	return agenthost.Settings{IPVS: h.kernel.settings, Machine: h.kernel.sysctls, BootID: h.bootID}
 }
 
+func (*host) InterfaceTo(netip.Addr) string { return "" }
+
 func (*host) RouteProblem(netip.Addr, bool) link.RouteProblem { return link.RouteProblem{} }
 
 func (h *host) Sync() connsync.Host { return h.kernel.connections }

@@ -125,10 +125,11 @@ func (to *listener) isForeign(d packet.Datagram, room *[]netip.Addr) bool {
 // recordAdvert counts an accepted advert and reports what does not match our configuration.
 func (to *listener) recordAdvert(logs logQueue, now time.Duration, source netip.Addr, p packet.Packet, checksum packet.Checksum) {
 	to.router.received.Add(1)
+	to.router.heardPseudoHeader.Store(checksum == packet.ChecksumPseudoHeader)
 
 	if checksum == packet.ChecksumPseudoHeader && source.Is4() {
 		level := slog.LevelWarn
-		if to.transport.checksum == packet.ChecksumPseudoHeader {
+		if to.transport.checksum == packet.ChecksumPseudoHeader || to.transport.followsChecksum {
 			level = slog.LevelDebug // we send the same kind
 		}
 		to.reportMismatch(logs, now, MismatchPseudoHeader, source, level)

@@ -12,9 +12,11 @@ import (
 
 // transport specifies how the adverts of an instance are encoded and sent, and which ones it accepts.
 type transport struct {
-	family         spec.Family
-	checksum       packet.Checksum
-	authentication packet.Authentication
+	family   spec.Family
+	checksum packet.Checksum
+	// followsChecksum replaces checksum by that of the last advert. keepalived drops the other form, and then becomes active too.
+	followsChecksum bool
+	authentication  packet.Authentication
 	// hmac may be nil. timeWindow is its Window.
 	hmac       *spec.AuthHMAC
 	timeWindow time.Duration
@@ -29,13 +31,14 @@ type transport struct {
 
 func transportOf(v spec.VRRPInstance) transport {
 	t := transport{
-		family:         v.Family(),
-		checksum:       packet.ChecksumMessage,
-		authentication: packet.PasswordAuthentication(string(v.AuthPass)),
-		peers:          v.UnicastPeers,
-		ttl:            packet.MaxTTL,
-		minimumTTL:     uint8(v.MinimumTTL()),
-		virtualMAC:     v.VirtualMAC,
+		family:          v.Family(),
+		checksum:        packet.ChecksumMessage,
+		authentication:  packet.PasswordAuthentication(string(v.AuthPass)),
+		peers:           v.UnicastPeers,
+		followsChecksum: v.FollowsChecksum(),
+		ttl:             packet.MaxTTL,
+		minimumTTL:      uint8(v.MinimumTTL()),
+		virtualMAC:      v.VirtualMAC,
 	}
 
 	if v.ChecksumCompatibility == spec.ChecksumRFC5798 {
@@ -52,7 +55,8 @@ func transportOf(v spec.VRRPInstance) transport {
 }
 
 func (t *transport) equal(other *transport) bool {
-	sameEncoding := t.family == other.family && t.checksum == other.checksum && t.authentication == other.authentication
+	sameChecksum := t.checksum == other.checksum && t.followsChecksum == other.followsChecksum
+	sameEncoding := t.family == other.family && sameChecksum && t.authentication == other.authentication
 	sameTTLs := t.ttl == other.ttl && t.minimumTTL == other.minimumTTL
 	samePath := sameTTLs && t.virtualMAC == other.virtualMAC && slices.Equal(t.peers, other.peers)
 	if !sameEncoding || !samePath || t.timeWindow != other.timeWindow {

@@ -92,11 +92,13 @@ type virtualRouter struct {
 
 	state atomic.Pointer[spec.VRRPInstanceState]
 	// following is set while repeated adverts of the active router change nothing.
-	following         atomic.Bool
-	desired           atomic.Pointer[desired]
-	failure           atomic.Pointer[failure]
-	sent              atomic.Uint64
-	unsent            atomic.Uint64
+	following atomic.Bool
+	desired   atomic.Pointer[desired]
+	failure   atomic.Pointer[failure]
+	sent      atomic.Uint64
+	unsent    atomic.Uint64
+	// heardPseudoHeader has the form of checksum in the last advert that was accepted.
+	heardPseudoHeader atomic.Bool
 	received          atomic.Uint64
 	becameActive      atomic.Uint64
 	unplannedMoves    unplannedMoves
@@ -242,7 +244,12 @@ func (r *virtualRouter) advert(priority uint8) packet.Packet {
 // encodeAdvert returns the datagram of an advert, signed if so configured. It overwrites the buffer.
 func (r *virtualRouter) encodeAdvert(buffer []byte, destination netip.Addr, advert packet.Packet) []byte {
 	source := r.machine.Parameters().Primary
-	datagram := packet.AppendDatagram(buffer[:0], source, destination, r.transport.ttl, advert, r.transport.checksum)
+	checksum := r.transport.checksum
+	if r.transport.followsChecksum && r.heardPseudoHeader.Load() {
+		checksum = packet.ChecksumPseudoHeader
+	}
+
+	datagram := packet.AppendDatagram(buffer[:0], source, destination, r.transport.ttl, advert, checksum)
 	return r.authentication.sign(datagram, source, r.transport.timeWindow)
 }
 

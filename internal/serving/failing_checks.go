@@ -109,7 +109,7 @@ func trackedScripts(s *spec.Snapshot, object spec.Subject) map[string]spec.Track
 			tracks[name] = spec.Track{}
 		}
 	case spec.KindVRRPInstance:
-		for _, v := range SyncGroup(s, s.VRRPInstances[object.Name].Spec) {
+		for _, v := range RunningGroup(s, s.VRRPInstances[object.Name]) {
 			maps.Copy(tracks, v.TrackScripts)
 		}
 	}

@@ -116,6 +116,18 @@ func SyncGroup(s *spec.Snapshot, instance spec.VRRPInstance) (group []spec.VRRPI
 	return group
 }
 
+// RunningGroup is SyncGroup with the values that the director has derived.
+func RunningGroup(s *spec.Snapshot, instance spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]) (group []spec.VRRPInstance) {
+	if instance.Spec.SyncGroup == "" {
+		return []spec.VRRPInstance{spec.Running(instance)}
+	}
+
+	for _, name := range s.SyncGroupMembers(instance.Spec.SyncGroup) {
+		group = append(group, spec.Running(s.VRRPInstances[name]))
+	}
+	return group
+}
+
 // VIPsOf returns the VIPs that move with a director's anycast address, or with its VRRP instance and that one's sync group.
 func VIPsOf(s *spec.Snapshot, object spec.Subject) (vips []netip.Addr) {
 	if object.Kind == spec.KindAnycastAddress {

@@ -1,30 +1,27 @@
 package serving
 
 import (
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Unprotected returns what a failure would still cost the clients of a VRRP instance or a virtual server, with the line that
-// prevents it. It is advice for directors that share a VIP, and never a problem.
-// It is the part of Unmet that plans report.
-func Unprotected(d spec.Desired, object spec.Subject) (all spec.Warnings) {
-	if object.Kind == spec.KindVirtualServer {
-		return UncheckedServers(d.VirtualServers[object.Name], d.RealServers[object.Name]).About(object)
-	}
-	if _, exists := d.VRRPInstances[object.Name]; !exists {
+// Untracked warns if nothing moves the VIPs of an instance when the program that serves them fails. No default can replace a check.
+func Untracked(stored spec.Desired, instance string) spec.Warnings {
+	if d, _ := recommended.Derive(stored, recommended.Usual()); len(d.VirtualServers) > 0 || checksDirector(d, instance) {
 		return nil
 	}
 
-	for _, r := range unmetBasics(d, object.Name) {
-		all = append(all, spec.Warning{Code: r.Code, Message: r.Risk, Fix: r.Fix()})
-	}
-	return all.About(object)
+	r := trackerRequirement()
+	return spec.Warnings{{Code: r.Code, Object: spec.KindVRRPInstance.Named(instance), Message: r.Risk, Fix: r.Fix()}}
 }
 
 // UncheckedServers warns if a virtual server could avoid a failed real server, but does not check it.
 func UncheckedServers[Address comparable](service spec.VirtualServer, servers map[Address]spec.RealServer) spec.Warnings {
 	for _, server := range servers {
-		if len(servers) > 1 && service.Resolve(server).HealthCheck == nil {
+		isProbed := recommended.ProbesOf(&service, netip.AddrPort{}, server).Unchecked
+		if len(servers) > 1 && service.Resolve(server).HealthCheck == nil && !isProbed {
 			return spec.Warnings{{
 				Code:    spec.WarningNoHealthCheck,
 				Message: "a real server that fails keeps its share of the clients",

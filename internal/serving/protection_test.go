@@ -9,34 +9,39 @@ import (
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
-func TestUnprotected(t *testing.T) {
-	checked, unchecked := st.Web(`"health_check":{"tcp":{}}`), st.Service()
-	unchecked.HealthCheck = nil
-	settings := func(options string) spec.Change {
-		return spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: st.Decode[spec.IPVSSettings](options)}
-	}
+func TestUntracked(t *testing.T) {
+	alone := func(options ...string) spec.Desired { return st.With(spec.Desired{}, st.Instance("vi", 100, options...)) }
+	const twoNetworks = `"excluded_addresses":[{"address":"10.0.0.1/24","interface":"eth1"}]`
+
 	for name, test := range map[string]struct {
 		desired spec.Desired
-		want    string
+		warns   bool
 	}{
-		"nothing set":       {st.State(spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: unchecked}), "[no_connection_sync port_reuse no_health_check]"},
-		"everything set":    {st.State(checked, settings(`"connection_sync":{"interface":"eth0"},"sysctls":{"expire_nodest_conn":true}`)), "[]"},
-		"a deliberate no":   {st.State(checked, settings(`"sysctls":{"expire_nodest_conn":false}`)), "[no_connection_sync]"},
-		"recommended":       {st.State(st.Web(`"health_check":{"tcp":{}},"recommended":true`)), "[port_reuse]"},
-		"one server of UDP": {st.State(st.Web(`"protocol":"udp"`), st.Delete(2)), "[port_reuse]"},
-		"another VIP":       {st.State(checked, st.Instance("vi", 101)), "[]"},
-		"a bare VIP":        {st.With(spec.Desired{}, st.Instance("vi", 100)), "[no_tracker]"},
-		"a gateway":         {st.With(spec.Desired{}, st.Instance("vi", 100, `"yield_on":["network"]`)), "[]"},
-		"a tracked VIP":     {st.With(spec.Desired{}, st.Instance("vi", 100, `"track_interfaces":{"eth1":{}}`)), "[]"},
+		"a bare VIP":             {alone(), true},
+		"a recommended one":      {alone(`"recommended":true`), true},
+		"a plain gateway":        {alone(twoNetworks), true},
+		"a recommended gateway":  {alone(twoNetworks, `"recommended":true`), false},
+		"a gateway that yields":  {alone(`"yield_on":["network"]`), false},
+		"a tracked VIP":          {alone(`"track_interfaces":{"eth1":{}}`), false},
+		"a VIP that is balanced": {st.State(), false},
 	} {
-		codes := []spec.WarningCode{}
-		for _, object := range []spec.Subject{spec.KindVRRPInstance.Named("vi"), spec.KindVirtualServer.Named("web")} {
-			for _, w := range serving.Unprotected(test.desired, object) {
-				codes = append(codes, w.Code)
-			}
+		if got := serving.Untracked(test.desired, "vi"); (got != nil) != test.warns {
+			t.Errorf("%s: %v", name, got)
 		}
-		if got := fmt.Sprint(codes); got != test.want {
-			t.Errorf("%s: %s, want %s", name, got, test.want)
+	}
+}
+
+func TestUncheckedServersAreReportedUnlessTheyAreProbed(t *testing.T) {
+	servers := map[int]spec.RealServer{1: {Weight: 1}, 2: {Weight: 1}}
+	for options, warns := range map[string]bool{
+		`"recommended":false`:                         true,
+		`"recommended":true`:                          false,
+		`"health_check":{"tcp":{}}`:                   false,
+		`"recommended":true,"on_failure":"remove","drain_timeout":"0s"`: true,
+	} {
+		service := st.Decode[spec.VirtualServer](`"address":"192.0.2.100","port":80,"forwarding_method":"dr",` + options)
+		if got := serving.UncheckedServers(service, servers); (got != nil) != warns {
+			t.Errorf("%s: %v", options, got)
 		}
 	}
 }

@@ -5,10 +5,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Codes of the requirements that only doctor and convert report. Plans do not, because the defaults are valid choices.
+// Codes of requirements that meant does not know, because only doctor and convert report them.
 const (
 	codeTrackerUnclassified spec.WarningCode = "tracker_unclassified"
 	codeNoServicePorts      spec.WarningCode = "no_service_ports"
@@ -64,8 +65,9 @@ func (r Requirement) Fix() string {
 	return fix
 }
 
-// Unmet returns what the VIPs of an instance lack for the guarantee. It is the definition of the recommended configuration.
-func Unmet(d spec.Desired, instance string) []Requirement {
+// Unmet returns what the VIPs of an instance lack for the guarantee, after the directors have derived what they can.
+func Unmet(stored spec.Desired, instance string) []Requirement {
+	d, _ := recommended.Derive(stored, recommended.Usual())
 	return append(unmetBasics(d, instance), unmetLocal(d, instance)...)
 }
 
@@ -96,11 +98,11 @@ func trackerRequirement() Requirement {
 		Code: spec.WarningNoTracker,
 		Risk: "the VIPs stay on a director whose own service has failed",
 		Decision: "add an lvs_check_script for that service, and name it in track_scripts; " +
-			`on a gateway, set yield_on = ["network"], or recommended = true in the module`,
+			`on a gateway, set yield_on = ["network"]`,
 	}
 }
 
-// unmetBasics returns the requirements that plans report too.
+// unmetBasics returns the requirements of any VIP.
 func unmetBasics(d spec.Desired, instance string) (all []Requirement) {
 	if len(d.VirtualServers) == 0 && !checksDirector(d, instance) {
 		return []Requirement{trackerRequirement()}
@@ -109,7 +111,7 @@ func unmetBasics(d spec.Desired, instance string) (all []Requirement) {
 	var tracksFlows, hasUnsyncedConnections bool
 	derivesSync := d.DerivesSync()
 	for _, service := range balancedOn(d, instance) {
-		tracksFlows = tracksFlows || !service.OnePacket
+		tracksFlows = tracksFlows || !service.OnePacket && !service.Recommended
 		hasUnsyncedConnections = hasUnsyncedConnections || service.Protocol != spec.UDP && !derivesSync(service)
 	}
 
@@ -140,15 +142,15 @@ func unmetBasics(d spec.Desired, instance string) (all []Requirement) {
 // unmetLocal returns the requirements of a VIP that a program on the directors serves, or that is a gateway.
 func unmetLocal(d spec.Desired, instance string) []Requirement {
 	v, group := d.VRRPInstances[instance], d.GroupOf(instance)
-	service := localServiceOf(d, group)
+	service := recommended.LocalServiceOf(d, group, recommended.Usual())
 
 	balances := slices.ContainsFunc(group, func(name string) bool { return balancedOn(d, name) != nil })
-	onlyBalances := balances && !service.tracked
+	onlyBalances := balances && !service.Tracked
 	if onlyBalances || !checksDirector(d, instance) {
 		return nil
 	}
 
-	if !service.tracked && !service.undecided {
+	if !service.Tracked && !service.Undecided {
 		if d.GroupYieldsOn(v, spec.YieldOnNetwork) && len(v.ServicePorts) == 0 {
 			return nil // a gateway
 		}
@@ -170,7 +172,7 @@ func unmetLocal(d spec.Desired, instance string) []Requirement {
 func unclassifiedTrackers(d spec.Desired, v spec.VRRPInstance) (all []Requirement) {
 	for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 		script := d.CheckScripts[name]
-		if !needsClassification(v.TrackScripts[name], script) {
+		if !recommended.NeedsClassification(v.TrackScripts[name], script) {
 			continue
 		}
 
@@ -179,7 +181,7 @@ func unclassifiedTrackers(d spec.Desired, v spec.VRRPInstance) (all []Requiremen
 			Risk:     "the directors do not know whether check script " + name + " tests the service",
 			Resource: InstanceResource, Tracker: name, Attribute: "proves_service", Value: "true",
 		}
-		if !checksStateless(script) {
+		if !recommended.ChecksStateless(script) {
 			r.Decision = "if a director cannot serve while it fails; use false for a maintenance switch or a preference"
 		}
 		all = append(all, r)
@@ -187,14 +189,15 @@ func unclassifiedTrackers(d spec.Desired, v spec.VRRPInstance) (all []Requiremen
 	return all
 }
 
-func missingYield(d spec.Desired, v spec.VRRPInstance, service localService) []Requirement {
+func missingYield(d spec.Desired, v spec.VRRPInstance, service recommended.LocalService) []Requirement {
 	facts := slices.Clone(v.YieldOn)
 	for _, fact := range []string{spec.YieldOnService, spec.YieldOnNetwork} {
 		if !d.GroupYieldsOn(v, fact) {
 			facts = append(facts, fact)
 		}
 	}
-	if neverYields := v.Priority == spec.OwnerPriority; neverYields || len(facts) == len(v.YieldOn) {
+	isChosen := v.Recommended && v.YieldOn != nil
+	if neverYields := v.Priority == spec.OwnerPriority; neverYields || isChosen || len(facts) == len(v.YieldOn) {
 		return nil
 	}
 
@@ -205,13 +208,13 @@ func missingYield(d spec.Desired, v spec.VRRPInstance, service localService) []R
 		NeedsAgents: true,
 	}
 	// Any other backup may be a replica, which must not get the writes.
-	if !service.isStateless() {
+	if !service.IsStateless() {
 		r.Decision = "if a tracker proves the service and, for a database, passes only on the primary"
 	}
 	return []Requirement{r}
 }
 
-func missingDrain(v spec.VRRPInstance, service localService) []Requirement {
+func missingDrain(v spec.VRRPInstance, service recommended.LocalService) []Requirement {
 	if v.DrainTimeout != nil {
 		return nil
 	}
@@ -223,7 +226,7 @@ func missingDrain(v spec.VRRPInstance, service localService) []Requirement {
 		NeedsAgents: true,
 	}
 	// A drain would let clients keep writing to a former primary.
-	if !service.isStateless() {
+	if !service.IsStateless() {
 		r.Value = `"0s"`
 		r.Decision = `which resets them, as a database needs; for a proxy, use "5m" to let them finish`
 	}

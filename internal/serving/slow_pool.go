@@ -48,5 +48,5 @@ func suitsFailOpen(v *spec.VirtualServer, server spec.RealServer) bool {
 	selectsRole := check != nil && check.SelectsRole()
 	fences := v.Fences(spec.RealServer{}) || v.Fences(server)
 
-	return v.FailOpen == nil && v.SorryServer == nil && !fences && !selectsRole
+	return !v.FailOpen.IsOn() && v.SorryServer == nil && !fences && !selectsRole
 }

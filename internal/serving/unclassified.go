@@ -13,17 +13,12 @@ import (
 const fixUnclassified = "repair what the script tests; in a VRRP instance, also set proves_service on its tracker: true if it " +
 	"tests the service, or false if it only expresses a preference"
 
-// IsUnclassified reports whether nothing shows what the failure of a tracked script means.
-func IsUnclassified(t spec.Track, script spec.CheckScript) bool {
-	return t.ProvesService == nil && !t.Inverse && !t.Proves(script)
-}
-
 // failingUnclassified returns the unclassified check scripts of a member and its sync group that fail.
 func (v vip) failingUnclassified(m member) (names []string) {
 	s := v.Cluster[m.director]
 	add := func(name string, t spec.Track) {
 		script := s.CheckScripts[name]
-		if IsUnclassified(t, script.Spec) && script.Status.Known() && !script.Status.Passing {
+		if t.IsUnclassified(script.Spec) && script.Status.Known() && !script.Status.Passing {
 			names = append(names, name)
 		}
 	}
@@ -33,7 +28,7 @@ func (v vip) failingUnclassified(m member) (names []string) {
 			add(name, spec.Track{})
 		}
 	}
-	for _, instance := range SyncGroup(s, v.instanceOf(m).Spec) {
+	for _, instance := range RunningGroup(s, v.instanceOf(m)) {
 		for name, t := range instance.TrackScripts {
 			add(name, t)
 		}

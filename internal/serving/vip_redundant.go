@@ -55,13 +55,14 @@ func (v vip) hasAddressesOf(holder, m member) spec.Answer {
 // followsService reports whether the failure of the holder's service would move the VIPs to a backup.
 func (v vip) followsService(holder, m member) spec.Answer {
 	active, standby := v.instanceOf(holder), v.instanceOf(m)
-	loss, staysActive := priorityAtStake(v.Cluster[holder.director], active.Spec)
+	group := RunningGroup(v.Cluster[holder.director], active)
+	loss, staysActive := priorityAtStake(v.Cluster[holder.director], group)
 	yields := func(i spec.VRRPInstance) bool { return i.YieldsOn(spec.YieldOnService) }
 
 	switch {
 	case !staysActive:
 		return yes()
-	case slices.ContainsFunc(SyncGroup(v.Cluster[holder.director], active.Spec), yields):
+	case slices.ContainsFunc(group, yields):
 		return yes()
 	case standby.Status.Failover:
 		// That is an explicit request, and part of every drill.
@@ -84,10 +85,10 @@ func (v vip) followsService(holder, m member) spec.Answer {
 	return yes()
 }
 
-// priorityAtStake returns the most priority that the failure of its service can cost an instance. staysActive is false if
+// priorityAtStake returns the most priority that the failure of its service can cost a sync group. staysActive is false if
 // no check script proves the service, or if that failure puts the instance in fault.
-func priorityAtStake(s *spec.Snapshot, instance spec.VRRPInstance) (loss int, staysActive bool) {
-	for _, v := range SyncGroup(s, instance) {
+func priorityAtStake(s *spec.Snapshot, group []spec.VRRPInstance) (loss int, staysActive bool) {
+	for _, v := range group {
 		sum := 0
 		for name, t := range v.TrackScripts {
 			// A command may test the service too, unless it is declared not to.

@@ -25,7 +25,7 @@ func (v *CheckScript) InspectCommand() string {
 
 // InspectCommand returns the command for a real server.
 func (v *HealthCheck) InspectCommand(server netip.AddrPort) string {
-	if v.RequireVIP {
+	if v.RequiresVIP() {
 		return DoctorCommand // no standard tool probes the VIP on one server
 	}
 	return v.probeCommand(server)

@@ -61,6 +61,9 @@ func (v *VirtualServer) cannotQuiesce() string {
 	return ""
 }
 
+// CanQuiesce reports whether weight 0 keeps all clients but persistent ones away from a server that fails.
+func (v *VirtualServer) CanQuiesce() bool { return v.cannotQuiesce() == "" }
+
 // FailureAction returns the action for a failed real server of the service, and the reason.
 func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, reason string) {
 	why := v.cannotQuiesce()

@@ -24,8 +24,8 @@ type HealthCheck struct {
 	FlapDamping bool `json:"flap_damping,omitzero" required:"false" doc:"after more than 3 failures in an hour, each further failure doubles the consecutive passes that a server needs to recover, up to 32 times as many; default false"`
 	Probes
 	Script *ScriptCheck `json:"script,omitzero" required:"false" doc:"a check script passes: it exits with 0, or its process runs"`
-	// RequireVIP adds a probe along the clients' path: see VirtualServer.VIPPath.
-	RequireVIP bool `json:"require_vip,omitzero" required:"false" doc:"the server must also respond on the VIP, reached by direct routing or through the tunnel as clients reach it; default false"`
+	// RequireVIP adds a probe along the clients' path: see VirtualServer.VIPPath. It is false only in a recommended virtual server.
+	RequireVIP *bool `json:"require_vip,omitzero" required:"false" doc:"the server must also respond on the VIP, reached by direct routing or through the tunnel as clients reach it; if omitted in a recommended virtual server, the director derives a more lenient probe"`
 	// The following fields apply to all kinds except script.
 	Source       string `json:"source,omitempty" required:"false" doc:"source address or outgoing network interface; if omitted, the director's routes decide"`
 	FirewallMark int64  `json:"firewall_mark,omitzero" minimum:"0" maximum:"4294967295" required:"false" doc:"mark to set on packets, for the director's firewall and routing rules; none if 0 or omitted"`
@@ -106,6 +106,25 @@ func (v *HealthCheck) Validate() FieldErrors {
 	errs.noDCSEndpoints(v.PostgreSQL)
 	v.validateSocket(&errs)
 	return errs
+}
+
+// RequiresVIP reports whether the check includes a probe of the VIP. The check may be nil.
+func (v *HealthCheck) RequiresVIP() bool { return v != nil && v.RequireVIP != nil && *v.RequireVIP }
+
+// FillDefaults gives the default of require_vip one encoding, for a check in which nothing is derived. The check may be nil.
+func (v *HealthCheck) FillDefaults() {
+	if v != nil && !v.RequiresVIP() {
+		v.RequireVIP = nil
+	}
+}
+
+// FailureTime returns how long the checks take at most to find a server unhealthy.
+func (v *HealthCheck) FailureTime() time.Duration {
+	between := v.Interval
+	if v.RetryInterval != nil {
+		between = max(between, *v.RetryInterval+v.Timeout)
+	}
+	return time.Duration(v.Fall)*between.Std() + v.Timeout.Std()
 }
 
 // RecoveryTime returns how long the checks take at most to find a server healthy once it responds again.

@@ -37,6 +37,11 @@ func (t Track) Proves(script CheckScript) bool {
 	return script.IsBuiltIn() && !t.Inverse
 }
 
+// IsUnclassified reports whether nothing shows what the failure of a tracked script means.
+func (t Track) IsUnclassified(script CheckScript) bool {
+	return t.ProvesService == nil && !t.Inverse && !t.Proves(script)
+}
+
 // Definiteness is how much the failure of a tracked script tells about the cause. A greater value comes first in a diagnosis.
 type Definiteness int
 

@@ -73,6 +73,17 @@ func (p *Probes) SelectsPrimary() bool {
 	})
 }
 
+// OtherHosts returns the addresses that the probes are sent to, or nil if one of them is sent to the local host.
+func (p *Probes) OtherHosts() (all []netip.Addr) {
+	for _, k := range p.probeKinds().configured() {
+		if !k.address.IsValid() || k.address.IsLoopback() {
+			return nil
+		}
+		all = append(all, k.address)
+	}
+	return all
+}
+
 // kindCheck describes one configured kind of check. Each kind returns it from its describe method.
 type kindCheck struct {
 	name     string // of the field in HealthCheck

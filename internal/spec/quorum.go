@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 
@@ -46,7 +47,7 @@ func (q *Quorum) validate() FieldErrors {
 type SorryServer struct {
 	Address          netip.Addr       `json:"address" doc:"address of the server"`
 	Port             int              `json:"port" minimum:"0" maximum:"65535" doc:"port of the server; with the forwarding methods dr and tunnel, it must be the service's port"`
-	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitzero" enum:"nat,dr,tunnel" required:"false" doc:"default: the service's"`
+	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitzero" enum:"nat,dr,tunnel" required:"false" doc:"default: the service's, or dr for a loopback address with recommended"`
 }
 
 // AddrPort returns the server's address and port.
@@ -75,7 +76,33 @@ func (v *VirtualServer) validateSorryServer() FieldErrors {
 	if errs != nil || !v.identified() || !slices.Contains(ForwardingMethods(), string(server.Method(v))) {
 		return errs
 	}
-	return v.admit(s.AddrPort(), server)
+	if errs = v.admit(s.AddrPort(), server); errs == nil && v.Recommended && v.TranslatesToLoopback() {
+		return v.validateLoopbackSorryServer()
+	}
+	return errs
+}
+
+// TranslatesToLoopback reports whether the sorry server is a nat server on a loopback address. The kernel drops the packets of
+// remote clients to it, whereas dr delivers them locally.
+func (v *VirtualServer) TranslatesToLoopback() bool {
+	s := v.SorryServer
+	return s != nil && s.Address.IsLoopback() && cmp.Or(s.ForwardingMethod, v.ForwardingMethod) == NAT
+}
+
+// validateLoopbackSorryServer reports why dr cannot be derived for such a server.
+func (v *VirtualServer) validateLoopbackSorryServer() (errs FieldErrors) {
+	const problem = "clients cannot reach a loopback address through nat"
+	s := v.SorryServer
+
+	switch {
+	case v.SourceNAT != nil:
+		errs.add("/address", "%s, which source_nat needs: use an address of another host", problem)
+	case s.Port != 0 && s.Port != v.Port:
+		errs.add("/port", "%s, which another port needs: listen on the service's port, or use the director's own address", problem)
+	case s.ForwardingMethod == NAT:
+		errs.add("/forwarding_method", "%s: omit it, or use dr", problem)
+	}
+	return errs
 }
 
 // identified reports whether the service has an address and port, or a firewall mark and family.

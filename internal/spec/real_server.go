@@ -41,7 +41,9 @@ func DefaultRealServer() RealServer { return RealServer{Weight: 1} }
 func (v *RealServer) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	type plain RealServer
 	*v = DefaultRealServer()
-	return json.UnmarshalDecode(dec, (*plain)(v))
+	err := json.UnmarshalDecode(dec, (*plain)(v))
+	v.HealthCheck.FillDefaults()
+	return err
 }
 
 // Validate reports all errors in the server's key and fields.

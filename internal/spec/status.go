@@ -94,6 +94,7 @@ type Status struct {
 	VirtualServers map[string]VirtualServerStatus `json:"virtual_servers"`
 	CheckScripts   map[string]CheckScriptStatus   `json:"check_scripts"`
 	IPVSSettings   IPVSSettingsState              `json:"ipvs_settings" doc:"current settings of this host, managed or not"`
+	DerivedSysctls []DerivedSysctl                `json:"derived_sysctls,omitempty" doc:"kernel settings that recommended virtual servers need"`
 	AnycastStatus
 	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that have had a notification since the agent started, by kind, object and name: vrrp_instance/web/pager"`
 	Drift []Drift               `json:"drift"`
@@ -154,6 +155,8 @@ type VRRPInstanceState struct {
 
 	Wait   BackupWait `json:"wait,omitempty" enum:"takeover,preemption" doc:"on a backup with a reason: whether that prevents any takeover, or only a preemption"`
 	Ruling Ruling     `json:"ruling,omitzero" doc:"why this backup does not preempt, or why this holder keeps VIPs that it would rather give up"`
+
+	Derived *DerivedInstance `json:"derived,omitzero" doc:"with recommended: the values that the director uses for what the spec omits"`
 
 	UncheckedFrom InstanceState `json:"unchecked_from,omitempty" enum:"initialize,backup" doc:"in a fault that only awaits the first result of a check, and that hooks are not notified of: the state before it"`
 }
@@ -251,6 +254,7 @@ type VirtualServerStatus struct {
 	AllowedNetworks int                         `json:"allowed_networks,omitzero" doc:"number of networks in clients.allow; omitted if all clients are accepted"`
 	Traffic         Traffic                     `json:"traffic" doc:"the kernel's counters, including removed servers"`
 	RealServers     map[string]RealServerStatus `json:"real_servers"`
+	Derived         *DerivedService             `json:"derived,omitzero" doc:"with recommended: the values that the director uses for what the spec omits"`
 	WarningFields
 }
 

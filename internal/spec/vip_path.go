@@ -24,10 +24,14 @@ func (p VIPPath) Target() string {
 
 // VIPPath returns how the health check of a real server probes the VIP.
 func (v *VirtualServer) VIPPath(server RealServer) VIPPath {
-	if check := v.Resolve(server).HealthCheck; check == nil || !check.RequireVIP {
+	if !v.Resolve(server).HealthCheck.RequiresVIP() {
 		return VIPPath{}
 	}
+	return v.PathToVIP(server)
+}
 
+// PathToVIP returns how a probe can reach the VIP on a real server, whether or not its health check does.
+func (v *VirtualServer) PathToVIP(server RealServer) VIPPath {
 	// A nat server does not have the VIP, and a service by firewall mark has none.
 	method := server.Method(v)
 	if method == NAT || !v.Address.IsValid() {
@@ -67,7 +71,7 @@ const requireVIPPointer = "/health_check/require_vip"
 // admitRequireVIP reports why a check that is declared for servers with this method cannot probe the VIP.
 func (v *VirtualServer) admitRequireVIP(check *HealthCheck, method ForwardingMethod) (errs FieldErrors) {
 	switch {
-	case check == nil || !check.RequireVIP:
+	case !check.RequiresVIP():
 	case v.FirewallMark != 0:
 		errs.add(requireVIPPointer, "a service by firewall mark has no VIP to probe: remove require_vip")
 	case method == NAT:

@@ -17,7 +17,7 @@ func TestRequireVIP(t *testing.T) {
 		"dr":                 {change: func(*VirtualServer, *RealServer) {}, path: VIPPath{VIP: vip, Port: 80}},
 		"udp":                {change: func(v *VirtualServer, _ *RealServer) { v.Protocol = UDP }, path: VIPPath{VIP: vip}},
 		"follow":             {change: func(v *VirtualServer, _ *RealServer) { v.Follow = "web" }, path: VIPPath{VIP: vip}},
-		"not required":       {change: func(v *VirtualServer, _ *RealServer) { v.HealthCheck.RequireVIP = false }},
+		"not required":       {change: func(v *VirtualServer, _ *RealServer) { v.HealthCheck.RequireVIP = nil }},
 		"inherited with nat": {change: func(_ *VirtualServer, s *RealServer) { s.ForwardingMethod = NAT }},
 		"the server's tunnel": {
 			change: func(_ *VirtualServer, s *RealServer) { s.ForwardingMethod, s.Tunnel = Tunnel, &gre },
@@ -42,7 +42,7 @@ func TestRequireVIP(t *testing.T) {
 		},
 	} {
 		v, server, check := DefaultVirtualServer(), DefaultRealServer(), DefaultHealthCheck()
-		check.Ping, check.RequireVIP = &PingCheck{}, true
+		check.Ping, check.RequireVIP = &PingCheck{}, new(true)
 		v.Address, v.Port, v.ForwardingMethod, v.HealthCheck = vip, 80, DirectRouting, &check
 		test.change(&v, &server)
 		pointer := ""

@@ -70,16 +70,16 @@ type VirtualServer struct {
 	Clients          *Clients         `json:"clients,omitzero" required:"false" doc:"restricts who can use the service; needs nftables; default: all clients"`
 	Persistence      *Persistence     `json:"persistence,omitzero" required:"false" doc:"keeps a client with its real server; without it each connection goes where the scheduler sends it"`
 	OnePacket        bool             `json:"one_packet,omitzero" required:"false" doc:"schedule each packet separately, for UDP services whose requests are one packet"`
-	HealthCheck      *HealthCheck     `json:"health_check,omitzero" required:"false" doc:"how real servers are checked; without it every server counts as healthy"`
+	HealthCheck      *HealthCheck     `json:"health_check,omitzero" required:"false" doc:"how real servers are checked; without it every server counts as healthy, unless recommended derives a probe"`
 	InitialState     InitialState     `json:"initial_state" enum:"down,up" required:"false" default:"down" doc:"state of a real server until its first check: down keeps it out of the table until it passes, and up keeps it in until it fails; a server can override this"`
 	OnFailure        FailureAction    `json:"on_failure,omitzero" enum:"remove,quiesce" required:"false" doc:"what happens to a real server that fails: remove takes it out of the table, and quiesce sets its weight to 0 so that its connections can finish; default: quiesce if that keeps clients off the server, otherwise remove; a server can override this"`
 	DrainTimeout     Duration         `json:"drain_timeout" required:"false" doc:"default 30s; how long to wait for the connections of a removed real server; 0s removes it immediately; a server can override this"`
 	SlowStart        Duration         `json:"slow_start,omitzero" required:"false" doc:"default 0s; how long the weight of a real server that comes up takes to ramp up from 1 to its full value; a server can override this"`
 	Quorum           Quorum           `json:"quorum" required:"false" doc:"how many servers must be up for the service to be up, in units of their weights"`
-	FailOpen         *FailOpen        `json:"fail_open,omitzero" required:"false" doc:"keeps sending traffic to failing servers while too few pass their health checks; default: off"`
+	FailOpen         *FailOpen        `json:"fail_open,omitzero" required:"false" doc:"keeps sending traffic to failing servers while too few pass their health checks; off by default, but recommended derives a narrow form"`
 	SorryServer      *SorryServer     `json:"sorry_server,omitzero" required:"false" doc:"replaces the real servers while the quorum is lost; without it, they are left unchanged"`
 	Follow           string           `json:"follow,omitempty" doc:"VRRP instance: the service is in the kernel's table only while this director is active in it; if omitted, always"`
-	Recommended      bool             `json:"recommended,omitzero" required:"false" doc:"the director derives the safe value of what is omitted: on a VRRP instance, it syncs the connections with the other directors"`
+	Recommended      bool             `json:"recommended,omitzero" required:"false" doc:"the director derives the safe value of what is omitted, and its status shows those values"`
 	Notify           map[string]Hook  `json:"notify,omitempty" doc:"hooks that are notified of each state change of the virtual server and its real servers, keyed by a name that you choose"`
 }
 
@@ -95,7 +95,15 @@ func (v *VirtualServer) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	err := json.UnmarshalDecode(dec, (*plain)(v))
 	slices.Sort(v.SchedulerFlags)
 	slices.Sort(v.AdditionalPorts)
+	v.FillDefaults()
 	return err
+}
+
+// FillDefaults is VRRPInstance.FillDefaults for a virtual server.
+func (v *VirtualServer) FillDefaults() {
+	if !v.Recommended {
+		v.HealthCheck.FillDefaults()
+	}
 }
 
 // Validate reports all invalid fields.
@@ -233,7 +241,7 @@ func (v *VirtualServer) admitHealthCheck(check *HealthCheck) FieldErrors {
 	if check != nil && check.OnlyWhenActive && v.FirewallMark != 0 {
 		errs.add("/health_check/only_when_active", "a firewall mark service has no address that could be active: omit it")
 	}
-	if check != nil && v.FailOpen != nil && check.SelectsRole() {
+	if check != nil && v.FailOpen.IsOn() && check.SelectsRole() {
 		errs.add("/health_check", "the check selects servers by role, and fail_open would send clients to the others: remove fail_open")
 	}
 	return errs

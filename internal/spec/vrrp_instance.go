@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/netip"
@@ -24,7 +25,7 @@ type VRRPInstance struct {
 	AdvertisementInterval Duration                        `json:"advertisement_interval" required:"false" doc:"default 1s; 10ms to 40.95s in steps of 10ms, in version 2 1s to 255s in whole seconds; takeover after a crash takes a little over three intervals"`
 	VirtualAddresses      []netip.Prefix                  `json:"virtual_addresses" maxItems:"255" doc:"addresses with prefix length, all of one family, that are on the active director, in the order in which adverts carry them; the first IPv6 address is link-local; with unicast there may be none"`
 	AddressOptions        map[netip.Prefix]AddressOptions `json:"address_options,omitempty" doc:"options for individual virtual_addresses, keyed by the address exactly as it appears there"`
-	ChecksumCompatibility ChecksumCompatibility           `json:"checksum_compatibility" enum:"rfc9568,rfc5798" required:"false" default:"rfc9568" doc:"checksum of outgoing version 3 IPv4 adverts: rfc9568, or with a pseudo-header as keepalived expects by default; both are accepted"`
+	ChecksumCompatibility ChecksumCompatibility           `json:"checksum_compatibility,omitempty" enum:"rfc9568,rfc5798" required:"false" doc:"checksum of outgoing version 3 IPv4 adverts: rfc9568, or with a pseudo-header as keepalived expects by default; both are accepted; defaults to rfc9568, or with recommended to the form that was last received"`
 	AuthPass              Secret                          `json:"auth_pass,omitempty" required:"false" maxLength:"8" doc:"version 2: plaintext password in adverts (authentication type 1), at most 8 bytes; write-only"`
 	AuthPassVersion       int                             `json:"auth_pass_version,omitzero" required:"false" minimum:"0" doc:"version number that you choose for auth_pass; returned in responses"`
 	AuthHMAC              *AuthHMAC                       `json:"auth_hmac,omitzero" required:"false" doc:"authenticates adverts, compatible with auth_hmac of keepalived 2.4.2 and later"`
@@ -43,30 +44,11 @@ type VRRPInstance struct {
 	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that adjust the priority, by name"`
 	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that adjust the priority, by name; one passes while it is up and has a carrier"`
 	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that adjust the priority, by name; one passes while its state is up"`
-	YieldOn               []string                        `json:"yield_on,omitempty" enum:"service,network,superseded" doc:"failures that move the VIPs to a director without them, whatever the weights and preempt; service is a tracker that proves the service, network a lost router, and superseded a database whose replica was promoted"`
-	DrainTimeout          *Duration                       `json:"drain_timeout,omitzero" required:"false" doc:"how long TCP connections to programs of the director may finish there after a voluntary move, before they are reset; 0s resets them immediately; by default, they are neither kept nor reset"`
+	YieldOn               []string                        `json:"yield_on,omitzero" required:"false" enum:"service,network,superseded" doc:"failures that move the VIPs to a director without them, whatever the weights and preempt; service is a tracker that proves the service, network a lost router, and superseded a database whose replica was promoted; derived with recommended, unless it is present"`
+	DrainTimeout          *Duration                       `json:"drain_timeout,omitzero" required:"false" doc:"how long TCP connections to programs of the director may finish there after a voluntary move, before they are reset; 0s resets them immediately; derived with recommended, and otherwise they are neither kept nor reset"`
 	ServicePorts          []string                        `json:"service_ports,omitempty" doc:"ports on which programs of the director serve the VIPs, such as 443 or 53/udp, for the witness and the firewall checks; defaults to the ports of the probes that prove the service"`
+	Recommended           bool                            `json:"recommended,omitzero" required:"false" doc:"the director derives the safe value of what is omitted, and its status shows those values"`
 	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
-}
-
-// Track specifies how a tracked object changes the priority of an instance.
-type Track struct {
-	Weight  int  `json:"weight" minimum:"-253" maximum:"253" required:"false" default:"0" doc:"above 0: added while it passes; below 0: subtracted while it fails; 0: the instance is in fault while it fails"`
-	Inverse bool `json:"inverse,omitzero" required:"false" default:"false" doc:"inverts the weight: above 0, subtracted while it passes; below 0, added while it fails; 0: in fault while it passes"`
-	// ProvesService is nil for the default: see Proves.
-	ProvesService *bool `json:"proves_service,omitzero" required:"false" doc:"whether a director on which the tracker fails cannot serve the VIPs; defaults to true for a check script with probes or a unit, unless inverse is set"`
-}
-
-// PriorityChange returns what the tracked object adds to the priority while it passes or fails.
-func (t Track) PriorityChange(passing bool) int {
-	change := min(t.Weight, 0)
-	if passing {
-		change = max(t.Weight, 0)
-	}
-	if t.Inverse {
-		return -change
-	}
-	return change
 }
 
 // Limits of a virtual router (RFC 9568 §5.2).
@@ -99,11 +81,32 @@ func DefaultVRRPInstance() VRRPInstance {
 func (v *VRRPInstance) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	type plain VRRPInstance
 	*v = DefaultVRRPInstance()
+	v.ChecksumCompatibility = ""
 	err := json.UnmarshalDecode(dec, (*plain)(v))
+	v.FillDefaults()
 	if v.TracksPrimaryInterface() {
 		v.TrackPrimaryInterface = nil // the default has one encoding
 	}
 	return err
+}
+
+// FillDefaults gives an instance that is not recommended one encoding for each default, which is also that of 0.9.0. In a
+// recommended one, an omitted value differs from an explicit one. It writes to the instance's maps.
+func (v *VRRPInstance) FillDefaults() {
+	if v.Recommended {
+		return
+	}
+
+	v.ChecksumCompatibility = cmp.Or(v.ChecksumCompatibility, ChecksumRFC9568)
+	if len(v.YieldOn) == 0 {
+		v.YieldOn = nil
+	}
+	for _, tracks := range []map[string]Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
+		for name, t := range tracks {
+			t.WeightOmitted = false
+			tracks[name] = t
+		}
+	}
 }
 
 // TracksPrimaryInterface reports whether the instance is in fault while its interface is down or has no carrier.

@@ -62,6 +62,9 @@ func (v *VRRPInstance) MinimumTTL() int {
 	}
 }
 
+// FollowsChecksum reports whether the instance sends the form of checksum that it has last received.
+func (v *VRRPInstance) FollowsChecksum() bool { return v.Recommended && v.ChecksumCompatibility == "" }
+
 func (v *VRRPInstance) validateProtocol(errs *FieldErrors) {
 	switch v.Version {
 	case VRRPv2, VRRPv3:
@@ -69,7 +72,9 @@ func (v *VRRPInstance) validateProtocol(errs *FieldErrors) {
 		errs.add("/version", "%d is not a VRRP version: use 2 or 3; an instance cannot run both", v.Version)
 	}
 	v.validateInterval(errs)
-	errs.oneOf("/checksum_compatibility", string(v.ChecksumCompatibility), ChecksumCompatibilities())
+	if !v.FollowsChecksum() {
+		errs.oneOf("/checksum_compatibility", string(v.ChecksumCompatibility), ChecksumCompatibilities())
+	}
 
 	if v.Version == VRRPv2 {
 		if !v.AcceptMode {

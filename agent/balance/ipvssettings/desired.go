@@ -25,6 +25,8 @@ type settings struct {
 	derived daemons
 	// tunedForDerivedSync means that desired settings have the sysctls of those daemons.
 	tunedForDerivedSync bool
+	// derivedNumbers has the desired sysctls that recommended virtual servers derive.
+	derivedNumbers numbers
 	// noIPVS is why a host has only the host-wide sysctls.
 	noIPVS error
 	// forbidden has the sysctls that are not configured and may not be read. Their values are 0.

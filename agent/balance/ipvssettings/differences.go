@@ -15,7 +15,7 @@ func differences(actual, desired settings) []spec.Drift {
 	found.compareDaemon(ipvs.SyncBackup, actual.daemons.backup, desired.daemons.backup)
 
 	for _, f := range desired.numbers.fields() {
-		if value, present := actual.numbers[f]; present && !desired.tunesDerivedSync(f) {
+		if value, present := actual.numbers[f]; present && !desired.isDerived(f) {
 			found.compare(string(f), f.text(value), f.text(desired.numbers[f]))
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -33,6 +35,10 @@ type needs struct {
 	sourceNAT bool
 	// derivedSync asks for the daemons on the loopback interface, and syncTuning for their sysctls.
 	derivedSync, syncTuning bool
+	// survey and interfaces are for the derived sysctls. translates means that some virtual server has nat servers.
+	survey     recommended.Survey
+	interfaces []spec.DerivedSysctl
+	translates bool
 }
 
 // implied returns the sysctls that other configuration requires. It omits those that are configured explicitly, and those

@@ -1,8 +1,6 @@
 package ipvssettings
 
 import (
-	"slices"
-
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -31,20 +29,20 @@ func (r *Reconciler) Forwards(family spec.Family) bool {
 	return err != nil || value != 0
 }
 
-// ForwardsFrom reports whether the host forwards the packets of an address family that arrive on one of these interfaces. IPv4
-// can be enabled for each one.
+// ForwardsFrom reports whether the host forwards the packets of an address family that arrive on one of these interfaces. With IPv4,
+// the setting of the interface decides. Without any interface, the host's does.
 func (r *Reconciler) ForwardsFrom(family spec.Family, interfaces []string) bool {
-	if r.Forwards(family) {
-		return true
+	isKnown := false
+	if family == spec.IPv4 {
+		for _, name := range interfaces {
+			value, err := r.Machine.Sysctl(sysctl.IPv4Conf(name, "forwarding").String())
+			if err == nil && value != 0 {
+				return true
+			}
+			isKnown = isKnown || err == nil // an interface may be gone
+		}
 	}
-	if family != spec.IPv4 {
-		return false
-	}
-
-	return slices.ContainsFunc(interfaces, func(name string) bool {
-		value, _ := r.Machine.Sysctl(sysctl.IPv4Conf(name, "forwarding").String()) // an interface may be gone
-		return value != 0
-	})
+	return !isKnown && r.Forwards(family)
 }
 
 // KeepsConntrack reports whether IPVS keeps the conntrack entries of new connections.

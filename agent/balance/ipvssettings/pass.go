@@ -58,12 +58,16 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 		err = &spec.ObjectError{Kind: spec.KindIPVSSettings, Name: spec.IPVSSettingsKey, Err: err}
 	}
 	r.failure.Set(err)
+	r.Passed()
 	return err
 }
 
 // currentNeeds returns what the virtual servers require of the settings now.
 func (r *Reconciler) currentNeeds() needs {
-	return needs{followers: r.Followers(), anycast: r.Anycast(), sourceNAT: r.SourceNAT(), derivedSync: r.DerivedSync()}
+	return needs{
+		followers: r.Followers(), anycast: r.Anycast(), sourceNAT: r.SourceNAT(), derivedSync: r.DerivedSync(),
+		survey: r.Survey(), interfaces: r.InterfaceSysctls(), translates: r.Translates(),
+	}
 }
 
 // converge reads, decides, writes and reads back.
@@ -96,8 +100,12 @@ func (r *Reconciler) converge(
 	// Compute the desired state.
 	configured := requested(v)
 	maps.Copy(configured, implied(v, needed, actual.numbers))
-	desired := desiredSettings(v, originals, r.restorable(ctx, originals, actual.numbers, configured), role, configured, actual)
-	desired.tunedForDerivedSync = needed.syncTuning
+	restorable := r.restorable(ctx, originals, actual.numbers, configured)
+	derived, explained := r.deriveSysctls(needed.survey, configured, restorable, actual.numbers)
+	maps.Copy(configured, derived)
+
+	desired := desiredSettings(v, originals, restorable, role, configured, actual)
+	desired.tunedForDerivedSync, desired.derivedNumbers = needed.syncTuning, derived
 	if e == ownSysctls {
 		desired.daemons = actual.daemons
 	}
@@ -137,6 +145,9 @@ func (r *Reconciler) converge(
 	} else {
 		r.lastApplied = appliedPart(r.lastApplied, actual, desired)
 	}
+
+	// A write of ip_forward overwrites the interfaces' settings, so these come last.
+	r.setDerivedSysctls(append(explained, r.convergeInterfaces(needed, originals)...))
 
 	// Report the result, and drop the records of restored settings.
 	r.watch.Passed(always, differences(actual, desired), always)

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
@@ -49,8 +51,17 @@ type Config struct {
 	KeepalivedSyncs func() bool
 	// SharesIPVS reports whether another program has IPVS services.
 	SharesIPVS func(context.Context) bool
-	Ledger     Ledger
-	Log        *slog.Logger
+	// Survey and InterfaceSysctls return what recommended virtual servers need. Translates reports whether any virtual server has
+	// nat servers.
+	Survey           func() recommended.Survey
+	InterfaceSysctls func() []spec.DerivedSysctl
+	Translates       func() bool
+	// MayShareIPVS is a SharesIPVS that does not block, and is true in doubt.
+	MayShareIPVS func() bool
+	// Passed is called after each pass, and must not block.
+	Passed func()
+	Ledger Ledger
+	Log    *slog.Logger
 	// Identity names the boot and the network namespace. Records with another identity are ignored.
 	Identity string
 	// Publish receives drift events. It must not block.
@@ -75,6 +86,12 @@ func Standalone(kernel IPVS, machine Machine, roles Roles, ledger Ledger, log *s
 		DerivedSync:        func() bool { return false },
 		DerivedSyncChanged: func() {},
 		KeepalivedSyncs:    func() bool { return false },
+
+		Survey:           func() recommended.Survey { return recommended.Survey{} },
+		InterfaceSysctls: func() []spec.DerivedSysctl { return nil },
+		Translates:       func() bool { return false },
+		MayShareIPVS:     func() bool { return false },
+		Passed:           func() {},
 	}
 }
 
@@ -116,6 +133,8 @@ type Reconciler struct {
 	releasing bool
 	observed  observation
 	derived   DerivedDaemons
+	// derivedSysctls are those of the last pass.
+	derivedSysctls []spec.DerivedSysctl
 	// learned is when the backup daemon will have received all connections that carry traffic.
 	learned time.Time
 }

@@ -1,6 +1,8 @@
 package confirm
 
 import (
+	"cmp"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -114,11 +116,13 @@ func instancePath(v spec.VRRPInstance) spec.VRRPInstance {
 	v.Priority = 0
 	v.Preempt = false
 	v.PreemptDelay = 0
+	v.Recommended = false
 	v.YieldOn = nil
 	v.DrainTimeout = nil
 	v.AdvertisementInterval = 0
 	v.GARP = spec.GARP{}
 
+	v.ChecksumCompatibility = cmp.Or(v.ChecksumCompatibility, spec.ChecksumRFC9568)
 	v.AuthPass = ""
 	v.AuthPassVersion = 0
 	v.AuthHMAC = nil

@@ -21,7 +21,8 @@ func (c change) services() (from, to *spec.VirtualServer) {
 func (c change) mayHurt() bool {
 	was, is := c.services()
 	moves := was.Endpoint() != is.Endpoint() || was.Follow != is.Follow
-	if moves || was.Quorum != is.Quorum || !sameCheck(was.HealthCheck, is.HealthCheck) {
+	losesForwarding := was.Recommended && !is.Recommended && usesNAT(c.to, c.name, spec.IPv4)
+	if moves || losesForwarding || was.Quorum != is.Quorum || !sameCheck(was.HealthCheck, is.HealthCheck) {
 		return true
 	}
 

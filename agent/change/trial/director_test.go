@@ -79,7 +79,7 @@ func probe(s spec.Desired, address netip.AddrPort) error {
 		return runScript(s, check.Script.Name)
 	case check.HTTP.Path == "/typo":
 		return errors.New("status 404")
-	case check.RequireVIP && service.Address != st.VIP(100):
+	case check.RequiresVIP() && service.Address != st.VIP(100):
 		return spec.VIPError{}
 	}
 	return nil

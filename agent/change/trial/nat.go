@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -33,6 +35,10 @@ func (v *Verifier) admitSettings(w Write) error {
 		}
 
 		for _, name := range slices.Sorted(maps.Keys(running.VirtualServers)) {
+			if service := running.VirtualServers[name]; recommended.DerivesForwarding(after, &service) {
+				continue
+			}
+
 			if usesNAT(eligible(running, name, withBackupServers), name, family) && v.levelOf(running, name) != down {
 				why := fmt.Sprintf("it uses nat, and the change turns IP forwarding off, at the next reboot if not now. Keep "+
 					"sysctls.%s = true, or change or destroy the virtual server in an earlier apply", spec.ForwardingSysctl(family))
@@ -43,12 +49,12 @@ func (v *Verifier) admitSettings(w Write) error {
 	return nil
 }
 
-// tryNAT rejects switching a virtual server to NAT on a director without IP forwarding.
+// tryNAT rejects a virtual server that comes to need IP forwarding on a director without it: it switches to NAT, or no longer
+// derives the forwarding.
 func (v *Verifier) tryNAT(c change) error {
 	_, service := c.services()
 	family := service.AddressFamily()
-	switchesToNAT := usesNAT(c.to, c.name, family) && !usesNAT(c.from, c.name, family)
-	if !switchesToNAT {
+	if !needsHostForwarding(c.to, c.name, family) || needsHostForwarding(c.from, c.name, family) {
 		return nil
 	}
 	if now, _ := v.Forwarding(family, nil); now {
@@ -58,6 +64,11 @@ func (v *Verifier) tryNAT(c change) error {
 	why := fmt.Sprintf("nat needs IP forwarding, which is off. Set sysctls.%s = true in lvs_ipvs_settings, in an earlier "+
 		"apply or with depends_on", spec.ForwardingSysctl(family))
 	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, why)}
+}
+
+func needsHostForwarding(d spec.Desired, name string, family spec.Family) bool {
+	service := d.VirtualServers[name]
+	return usesNAT(d, name, family) && !recommended.DerivesForwarding(d, &service)
 }
 
 func usesNAT(d spec.Desired, name string, family spec.Family) bool {

@@ -91,3 +91,19 @@ func IsDown(err error) bool {
 	_, down := errors.AsType[downError](err)
 	return down || IsStopped(err) || errors.Is(err, syscall.ECONNREFUSED)
 }
+
+// misleadingError is a failure that a mistake in the check causes as readily as a broken server: a page that has moved or needs a
+// login, or a rejected certificate.
+type misleadingError struct{ error }
+
+// MayMislead reports whether a server that fails in this way has responded, and may well serve its clients.
+func MayMislead(err error) bool {
+	_, is := errors.AsType[misleadingError](err)
+	return is
+}
+
+// IsTimeout reports whether a round has failed only for lack of a timely response.
+func IsTimeout(err error) bool {
+	_, is := errors.AsType[TimeoutError](err)
+	return is
+}

@@ -92,7 +92,12 @@ func (p httpProbe) checkResponse(ctx context.Context, of spec.HTTPRequest, respo
 			return StandbyError{Reason: errors.New("standby: Patroni reports a replica")}
 		}
 		notesOf(ctx).unexpected.Store(response.StatusCode < http.StatusInternalServerError)
-		return fmt.Errorf("status %d, want %s", response.StatusCode, spec.Join(of.ExpectedStatus, ", "))
+
+		failure := fmt.Errorf("status %d, want %s", response.StatusCode, spec.Join(of.ExpectedStatus, ", "))
+		if response.StatusCode >= http.StatusMultipleChoices && response.StatusCode < http.StatusInternalServerError {
+			return misleadingError{failure}
+		}
+		return failure
 	}
 	if response.StatusCode == http.StatusUnauthorized {
 		notesOf(ctx).unauthorized.Store(true)

@@ -32,6 +32,8 @@ type Network struct {
 	Sandbox *sandbox.Sandbox
 	// VIPs probes the VIP for the checks that require it.
 	VIPs VIPProber
+	// Retries spaces the UDP probes of servers that have returned an ICMP error.
+	Retries *Retries
 	// Files reads tracked files.
 	Files *Files
 	// Units queries systemd.
@@ -141,7 +143,7 @@ func (n Network) probes(check ServerCheck) []namedProbe {
 		named = append(named, namedProbe{"smtp", smtpProbe{dial: dial, check: *check.SMTP}})
 	}
 	if check.UDP != nil {
-		named = append(named, namedProbe{"udp", udpProbe{dial: dial, check: *check.UDP}})
+		named = append(named, namedProbe{"udp", udpProbe{dial: dial, check: *check.UDP, retries: n.Retries}})
 	}
 	if check.Ping != nil {
 		named = append(named, namedProbe{"ping", pingProbe{dial: dial, check: *check.Ping}})

@@ -69,7 +69,7 @@ func oneLine(text string) string { return spec.OneLine(text) }
 func joinErrors(results []error) error {
 	var failed []string
 	var inconclusive InconclusiveError
-	allLocal, anyConclusive := true, false
+	allLocal, allMayMislead, anyConclusive := true, true, false
 	for _, err := range results {
 		if err == nil {
 			continue
@@ -77,6 +77,7 @@ func joinErrors(results []error) error {
 
 		failed = append(failed, err.Error())
 		allLocal = allLocal && IsLocal(err)
+		allMayMislead = allMayMislead && (MayMislead(err) || IsTimeout(err))
 		anyConclusive = anyConclusive || isConclusive(err)
 		if e := AsInconclusive(err); e != nil {
 			inconclusive.FullPort = cmp.Or(inconclusive.FullPort, e.FullPort)
@@ -103,6 +104,8 @@ func joinErrors(results []error) error {
 		return StoppedError{Reason: joined}
 	case slices.ContainsFunc(results, IsDown):
 		return downError{joined}
+	case allMayMislead:
+		return misleadingError{joined}
 	}
 	return joined
 }

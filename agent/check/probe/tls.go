@@ -88,10 +88,10 @@ func checkValidity(certificate *x509.Certificate, least time.Duration, now time.
 // tlsReason returns a reason for the user, or nil if the error is not about TLS.
 func tlsReason(err error) error {
 	if validity, ok := errors.AsType[validityError](err); ok {
-		return validity
+		return misleadingError{validity}
 	}
 	if bad, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Errorf("the certificate is rejected: %s", oneLine(bad.Err.Error()))
+		return misleadingError{fmt.Errorf("the certificate is rejected: %s", oneLine(bad.Err.Error()))}
 	}
 	if isHandshakeFailure(err) {
 		return errors.New("remote error: tls: handshake failure: the server may require client_cert_pem, another server_name, " +

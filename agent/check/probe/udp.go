@@ -19,23 +19,35 @@ import (
 type udpProbe struct {
 	dial  dialFunc
 	check spec.UDPCheck
+	// retries may be nil, on a network that does not limit ICMP errors.
+	retries *Retries
 }
 
 // Probe implements kind.
 func (p udpProbe) Probe(ctx context.Context, server netip.AddrPort) error {
-	conn, err := p.dial(ctx, "udp", probeAddress(server, p.check.Address, p.check.Port).String())
+	to := probeAddress(server, p.check.Address, p.check.Port)
+
+	// A trial has no later round in which an error could count, and a check that expects a response needs none.
+	late := notesOf(ctx).LateErrors
+	if len(p.check.Expected()) > 0 {
+		late = nil
+	}
+	if late != nil && late.awaitsTurn(p.retries, to.Addr()) {
+		return late.standing()
+	}
+
+	conn, err := p.dial(ctx, "udp", to.String())
 	if err != nil {
 		return networkReason(ctx, err)
 	}
 
 	silent, err := p.exchange(ctx, conn)
-
-	// A trial has no later round in which an error could count.
-	if late := notesOf(ctx).LateErrors; late != nil && err == nil {
-		if silent {
-			return late.judgeSilence(conn)
-		}
-		late.noteResponse()
+	switch {
+	case late == nil:
+	case silent:
+		return late.judgeSilence(conn)
+	default:
+		late.noteResult(err)
 	}
 
 	_ = conn.Close() // nothing is buffered

@@ -1,7 +1,9 @@
 package probe
 
 import (
+	"errors"
 	"net"
+	"net/netip"
 	"sync"
 	"syscall"
 	"time"
@@ -22,6 +24,49 @@ type LateErrors struct {
 	// inARow counts the watched datagrams that did not arrive, and last is the latest one's error.
 	inARow int
 	last   error
+	// refused is the error of the last datagram, if that arrived within its round.
+	refused error
+	// isOnLink is set if this host was resolving the server's address, and so generates the late errors itself.
+	isOnLink bool
+	// turn is when the next datagram may be sent, or zero if none is reserved.
+	turn time.Time
+}
+
+// awaitsTurn reports whether a round must send nothing, because its silence would prove nothing: see Retries.
+func (l *LateErrors) awaitsTurn(retries *Retries, server netip.Addr) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	isLimited := l.refused != nil || l.inARow > 0 && !l.isOnLink
+	if retries == nil || !isLimited || server.IsLoopback() {
+		return false
+	}
+
+	if l.turn.IsZero() {
+		// The router that reports a dead host is not known, so all such hosts take turns.
+		var sender netip.Addr
+		if errors.Is(l.refused, syscall.ECONNREFUSED) {
+			sender = server
+		}
+		l.turn = retries.reserve(sender)
+	}
+	if time.Now().Before(l.turn) {
+		return true
+	}
+
+	l.turn = time.Time{}
+	return false
+}
+
+// standing returns the result of a round that sends nothing.
+func (l *LateErrors) standing() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+
+	if l.refused == nil && l.inARow > 1 {
+		return l.last
+	}
+	return l.refused
 }
 
 // judgeSilence returns the result of a probe that got neither a response nor an error in time. It takes over the connection.
@@ -30,7 +75,8 @@ func (l *LateErrors) judgeSilence(conn net.Conn) error {
 	defer l.mu.Unlock()
 
 	// One failed resolution may be packet loss, so it takes a second one, or one that is overdue now.
-	failsAgain := l.inARow == 1 && awaitsResolution(conn)
+	l.refused, l.isOnLink = nil, awaitsResolution(conn)
+	failsAgain := l.inARow == 1 && l.isOnLink
 
 	if l.watching {
 		_ = conn.Close() // nothing is left to read
@@ -61,11 +107,18 @@ func (l *LateErrors) collect(conn net.Conn) {
 	l.last = syscall.Errno(errno)
 }
 
-// noteResponse records that the server is up.
-func (l *LateErrors) noteResponse() {
+// noteResult records a response, or the error of a round.
+func (l *LateErrors) noteResult(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.inARow = 0
+
+	l.refused = nil
+	if errno, isICMP := errors.AsType[syscall.Errno](err); isICMP {
+		l.refused = errno
+	}
+	if err == nil {
+		l.inARow = 0
+	}
 }
 
 // awaitsResolution reports whether the datagram has not left this host yet (udp(7), SIOCOUTQ).

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -66,7 +68,7 @@ func (a *Admitter) FirstServerWarnings(ctx context.Context, name string) spec.Wa
 	}
 
 	all := a.ignoredVIPWarnings(ctx, d, name, direct)
-	if family := service.AddressFamily(); remoteNAT.IsValid() && !a.willForward(family) {
+	if family := service.AddressFamily(); remoteNAT.IsValid() && !a.willForward(d, &service, remoteNAT.Addr()) {
 		all = append(all, spec.Warning{
 			Code: spec.WarningNATNeedsForwarding, Object: spec.KindVirtualServer.Named(name),
 			Message: fmt.Sprintf("IP forwarding is off, or will be after a reboot. Unless another resource of this apply enables it, "+
@@ -77,8 +79,14 @@ func (a *Admitter) FirstServerWarnings(ctx context.Context, name string) spec.Wa
 	return all
 }
 
-// willForward reports whether the host forwards an address family, or recently requested settings enable that.
-func (a *Admitter) willForward(family spec.Family) bool {
+// willForward reports whether the host forwards the responses of a server, or recently requested settings enable that.
+func (a *Admitter) willForward(d spec.Desired, service *spec.VirtualServer, server netip.Addr) bool {
+	family := service.AddressFamily()
+	forwardsNow := a.Settings.ForwardsFrom(family, a.Toward(d)(server))
+	if forwardsNow && recommended.DerivesForwarding(d, service) {
+		return true
+	}
+
 	if r := a.requested.Load(); r != nil && time.Since(r.at) < planLifetime {
 		if _, then := a.Settings.Forwarding(family, r.settings); then {
 			return true
@@ -86,12 +94,10 @@ func (a *Admitter) willForward(family spec.Family) bool {
 	}
 
 	// A removed setting has left it on until the next reboot.
-	if now, then := a.Settings.Forwarding(family, a.Store.Desired().IPVSSettings); now && !then {
+	if now, then := a.Settings.Forwarding(family, d.IPVSSettings); now && !then {
 		return false
 	}
-
-	interfaces, _ := a.Host.Interfaces() // without them, the setting for all interfaces decides
-	return a.Settings.ForwardsFrom(family, slices.Collect(maps.Keys(interfaces)))
+	return forwardsNow
 }
 
 // ignoredVIPWarnings probes some dr and tunnel servers of a service, and reports the first that does not serve the VIP.

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
@@ -28,21 +30,24 @@ const requestLead = 100 * time.Millisecond
 // Each commit adds to the backlog, and each pass takes from it. Passes run one at a time, and publish their state before the
 // components get it. A commit never waits for a pass.
 type Applier struct {
-	sys  *system.System
-	wake chan struct{}
+	sys                *system.System
+	wake, factsInDoubt chan struct{}
 
 	running atomic.Pointer[runningState]
 	// sources is nil while no service has source NAT.
 	sources atomic.Pointer[natSources]
 	started atomic.Bool
+	// sharesTable is the last result of Balancer.MayShareTable.
+	sharesTable atomic.Bool
 
 	released releasedVIPs
 
-	// passing is held while the components get a state. It guards the next two fields. following is the last result of
+	// passing is held while the components get a state. It guards the next three fields. following is the last result of
 	// System.Followers.
 	passing   longlock.Mutex
 	following ipvssettings.Followers
 	draining  drainChecks
+	sysctls   sysctlNeeds
 
 	// mu guards the next two fields. If both locks are needed, passing is locked first.
 	mu       sync.Mutex
@@ -52,20 +57,22 @@ type Applier struct {
 
 // New returns an Applier. The components get nothing before Start.
 func New(s *system.System) *Applier {
-	a := &Applier{sys: s, wake: make(chan struct{}, 1), draining: drainChecks{}}
+	a := &Applier{sys: s, wake: make(chan struct{}, 1), factsInDoubt: make(chan struct{}, 1), draining: drainChecks{}}
 	a.backlog.open.state = s.Store.Desired()
-	a.publish(staging.Effective(a.backlog.open.state))
+
+	// The components that know the facts do not exist yet.
+	a.publish(derive(staging.Effective(a.backlog.open.state), recommended.Facts{}))
 	return a
 }
 
 // runningState has an index of its real servers, which is built on first use.
 type runningState struct {
-	spec.Desired
+	derivedState
 	servers func() connsync.Servers
 }
 
-func (a *Applier) publish(d spec.Desired) {
-	a.running.Store(&runningState{d, sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(connsync.SyncedPart(d)) })})
+func (a *Applier) publish(d derivedState) {
+	a.running.Store(&runningState{d, sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(connsync.SyncedPart(d.Desired)) })})
 }
 
 // Running returns the state that the components implement.
@@ -101,7 +108,11 @@ func (a *Applier) Withhold(servers []string) {
 func (a *Applier) Start(writeTable func() error) error {
 	defer a.started.Store(true)
 	_, err := a.pass(context.Background(), dirty{all: true})
-	return errors.Join(err, writeTable())
+	err = errors.Join(err, writeTable())
+
+	a.sharesTable.Store(true)
+	a.noteSharing()
+	return err
 }
 
 // Run applies the commits that no request applies, until the context is done.
@@ -110,6 +121,8 @@ func (a *Applier) Run(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return nil
+		case <-a.factsInDoubt:
+			a.followFacts(ctx)
 		case <-a.wake:
 			if goroutine.Sleep(ctx, requestLead) {
 				a.Flush(ctx)
@@ -157,6 +170,7 @@ func (a *Applier) apply(ctx context.Context, own dirty, needsIPVS bool) error {
 	}
 
 	tableErr := a.sys.Balancer.SyncServices(ctx, repair...)
+	a.noteSharing()
 	if needsIPVS || len(done.followers) > 0 || !ipvs.Unusable(tableErr) {
 		err = errors.Join(err, tableErr)
 	}

@@ -14,6 +14,8 @@ type dirty struct {
 	services, instances names
 	// stageEnded means that a VIP which only a stage kept is no longer needed.
 	stageEnded bool
+	// facts means that derived values may have changed.
+	facts bool
 }
 
 type names map[string]bool
@@ -60,10 +62,11 @@ func serviceOf(key string) string {
 	return name
 }
 
-func (d dirty) isEmpty() bool { return !d.all && len(d.services)+len(d.instances) == 0 }
+func (d dirty) isEmpty() bool { return !d.all && !d.facts && len(d.services)+len(d.instances) == 0 }
 
 func (d *dirty) add(other dirty) {
 	d.all = d.all || other.all
+	d.facts = d.facts || other.facts
 	d.stageEnded = d.stageEnded || other.stageEnded
 	d.services.add(other.services)
 	d.instances.add(other.instances)

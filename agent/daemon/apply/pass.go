@@ -61,12 +61,16 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 		return done, nil
 	}
 
-	d := without(staging.Effective(s.state), withheld)
+	staged := without(staging.Effective(s.state), withheld)
+	derived := derive(staged, a.sys.Facts(staged))
+	done.add(rederived(a.running.Load().derivedState, derived))
+
+	d := derived.Desired
 	a.draining.update(a.Running(), d)
 	if done.all || done.stageEnded || len(done.instances) > 0 {
 		a.released.update(d, time.Now())
 	}
-	a.publish(d)
+	a.publish(derived)
 	defer a.sys.Wake(system.StateApplied)
 
 	if done.all {
@@ -105,13 +109,11 @@ func without(d spec.Desired, servers []string) spec.Desired {
 func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 	s := a.sys
 
-	// The rules and source NAT's sysctl come first: without its marks, a service's clients would reach the director's own sockets.
+	// The rules and the sysctls come first: without its marks, a service's clients would reach the director's own sockets.
 	translated := s.Rules.Translates()
 	err := s.Rules.Set(d, changed...)
-	if s.Rules.Translates() != translated {
-		ctx, cancel := context.WithTimeout(context.Background(), system.FollowTimeout)
-		defer cancel()
-		s.Settings.SyncFollowers(ctx)
+	if needsSysctls := a.sysctls.update(d, s.Toward(d), changed); needsSysctls || s.Rules.Translates() != translated {
+		a.syncSysctls()
 	}
 
 	a.setSources(d, changed...)

@@ -108,6 +108,9 @@ type Host struct {
 	// Detours is nil if the host cannot drain the connections of a VIP.
 	Detours detour.Network
 
+	// VIPs sends the derived probes of real servers. It is nil on a host without packet sockets.
+	VIPs probe.VIPProber
+
 	// Visit is the method of vipprobe.Prober, and nil on a host without packet sockets.
 	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
 
@@ -130,6 +133,8 @@ type Network interface {
 	IsLocal(netip.Addr) bool
 	// RouteProblem returns why IPVS cannot send to a real server.
 	RouteProblem(server netip.Addr, direct bool) link.RouteProblem
+	// InterfaceTo returns the interface of the route to a server, or "" if there is none or the server is this host.
+	InterfaceTo(server netip.Addr) string
 	// Unforwardable, Unanswered and IgnoredVIPs are those of package forwarding, and AddressConflict is that of onlink.
 	// Unforwardable does not take the addresses in notClients for clients.
 	Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error

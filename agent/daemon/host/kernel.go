@@ -116,7 +116,10 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Clients:      sockdiag.Clients,
 		Detours:      detours,
 
-		Prober:   probe.Network{Sandbox: programs, VIPs: vips, Files: files, Units: units, Listeners: sockdiag.Listeners},
+		Prober: probe.Network{
+			Sandbox: programs, VIPs: vips, Retries: &probe.Retries{}, Files: files, Units: units, Listeners: sockdiag.Listeners,
+		},
+		VIPs:     vips,
 		Starter:  connector,
 		Jitter:   rand.Float64,
 		LastTick: housekeeping.Floor,
@@ -187,6 +190,8 @@ func (kernelNetwork) IsLocal(address netip.Addr) bool { return link.IsLocal(addr
 func (n kernelNetwork) RouteProblem(server netip.Addr, direct bool) link.RouteProblem {
 	return n.routes.Problem(server, direct)
 }
+
+func (n kernelNetwork) InterfaceTo(server netip.Addr) string { return n.routes.InterfaceTo(server) }
 
 func (kernelNetwork) Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error {
 	return forwarding.Director{Desired: d, Interfaces: currentInterfaces(), Translating: translating}.Unforwardable(ctx, notClients)

@@ -10,7 +10,7 @@ import (
 // flappingWarnings reports the trackers that fail repeatedly, of the instances that yield on them. Between two failures,
 // nothing else would show the problem.
 func (r *Reporter) flappingWarnings() (all spec.Warnings) {
-	d := r.Store.Desired()
+	d := r.Running()
 
 	var tracked []string
 	for _, v := range d.VRRPInstances {

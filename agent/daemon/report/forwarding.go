@@ -7,6 +7,8 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -103,7 +105,7 @@ func (v *serviceView) ruleProblem(name string, service *spec.VirtualServer) (pro
 	source := service.SourceAddress()
 	switch {
 	case !source.IsValid():
-	case !v.Settings.Forwards(service.AddressFamily()):
+	case !v.forwardsResponses(name):
 		return "source NAT needs IP forwarding, which is off", "set sysctls." + spec.ForwardingSysctl(service.AddressFamily()) + " = true in lvs_ipvs_settings"
 	case !v.Settings.KeepsConntrack():
 		return "source NAT needs net.ipv4.vs.conntrack, which is off", "set it to 1, and remove what resets it"
@@ -135,7 +137,7 @@ func (v *serviceView) pathOf(name string) spec.Answer {
 	}
 
 	for at, server := range v.running.RealServers[name] {
-		if server.Method(&service) != spec.NAT || v.forwardsAny(service.AddressFamily()) || v.Host.IsLocal(at.Addr()) {
+		if server.Method(&service) != spec.NAT || v.forwardsFrom(at.Addr()) || v.Host.IsLocal(at.Addr()) {
 			return path
 		}
 	}
@@ -147,20 +149,24 @@ func (v *serviceView) pathOf(name string) spec.Answer {
 	}
 }
 
-// forwardsAny reports whether some interface may forward an address family.
-func (v *serviceView) forwardsAny(family spec.Family) bool {
-	if forwards, known := v.forwards[family]; known {
-		return forwards
+// forwardsResponses reports whether the host forwards the responses of any nat server of a service, or would without one.
+func (v *serviceView) forwardsResponses(name string) bool {
+	service, servers := v.running.VirtualServers[name], recommended.NATServers(v.running, name)
+	if len(servers) == 0 {
+		return recommended.DerivesForwarding(v.running, &service) || v.Settings.Forwards(service.AddressFamily())
 	}
+	return slices.ContainsFunc(servers, v.forwardsFrom)
+}
 
-	forwards := v.Settings.Forwards(family)
-	if !forwards {
-		interfaces, err := v.Host.Interfaces()
-		forwards = err != nil || v.Settings.ForwardsFrom(family, slices.Collect(maps.Keys(interfaces)))
+// forwardsFrom reports whether the host forwards what arrives from a server.
+func (v *serviceView) forwardsFrom(server netip.Addr) bool {
+	family, interfaces := spec.FamilyOf(server), v.toward(server)
+	key := fmt.Sprint(family, interfaces)
+
+	if _, known := v.forwards[key]; !known {
+		v.forwards[key] = v.Settings.ForwardsFrom(family, interfaces)
 	}
-
-	v.forwards[family] = forwards
-	return forwards
+	return v.forwards[key]
 }
 
 // addFirewallProblem reports traffic that the host's firewall drops.

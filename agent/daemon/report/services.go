@@ -6,6 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -20,8 +22,9 @@ type serviceView struct {
 	starting map[string]spec.Warning
 	states   func() map[string]spec.InstanceState
 	firewall func() (flows.Director, bool)
-	// forwards caches whether any interface forwards an address family.
-	forwards map[spec.Family]bool
+	// forwards caches whether some interfaces forward an address family.
+	forwards map[string]bool
+	toward   recommended.Toward
 	// present caches whether a VIP is on this host, or managed by the agent.
 	present map[netip.Addr]bool
 }
@@ -34,9 +37,10 @@ func (r *Reporter) newServiceView(host spec.Status) *serviceView {
 		host:     host,
 		starting: r.Verifier.StartupWarnings(time.Now()),
 		states:   sync.OnceValue(r.Engine.States),
-		forwards: map[spec.Family]bool{},
+		forwards: map[string]bool{},
 		present:  map[netip.Addr]bool{},
 	}
+	v.toward = r.Toward(v.running)
 	v.firewall = sync.OnceValues(func() (flows.Director, bool) { return r.FirewallNeeds(v.running) })
 	return v
 }
@@ -58,6 +62,7 @@ func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.Vir
 		warn(&s, v.stored.LoopWarnings(name, v.host.Addresses)...)
 	}
 
+	s.Derived = v.Derived().Services[name]
 	s.Path = v.pathOf(name)
 	s.AddressMissing = !v.isPresent(s.Identity.Address)
 	s.AddressReleased = v.ReleasedLately(s.Identity.Address) && !v.Host.Keepalived.MayRun()

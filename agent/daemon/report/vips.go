@@ -19,6 +19,7 @@ func (r *Reporter) completeVIPs(s *spec.Status) {
 		for _, excluded := range d.VRRPInstances[name].ExcludedAddresses {
 			v.VirtualAddresses = append(v.VirtualAddresses, excluded.Address)
 		}
+		v.Derived = r.Derived().Instances[name]
 		v.Trackers = host.Results(name)
 		v.Terms = r.Tenure.Terms(name)
 		v.LocalService = host.Instance(name, v.VRRPInstanceState)

@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/liveness"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/listener"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
@@ -80,8 +83,13 @@ type State struct {
 	Snapshots *snapshot.Cache
 	Reverted  reverted.Record
 
-	// Running returns the state that the components implement. It differs from the stored one during a staged change.
+	// Running returns the state that the components implement. It differs from the stored one by derived values, and during a
+	// staged change.
 	Running func() spec.Desired
+	// Derived returns the values by which recommended objects in that state differ from the stored ones.
+	Derived func() recommended.Values
+	// ReviewFacts has them derived again if the facts have changed. It does not block.
+	ReviewFacts func()
 	// ReleasedLately reports whether a VIP has left that state a short while ago.
 	ReleasedLately func(netip.Addr) bool
 }
@@ -105,6 +113,7 @@ type Evidence struct {
 
 	Witness    *witness.Witness
 	Unanswered *unanswered.Watch
+	Liveness   *liveness.Watch
 	Reach      *reach.Watcher
 	Gateways   *defaultroute.Tracker
 	Strangers  *stranger.Watcher

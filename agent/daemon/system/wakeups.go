@@ -15,6 +15,8 @@ const (
 	SyncNeedChanged
 	SyncDaemonsChanged
 	SysctlRestored
+	SysctlNeedChanged
+	SettingsPassed
 	Reloaded
 	PartnersChanged
 	HandoverFailed
@@ -56,16 +58,18 @@ const (
 // wakeups says what wakes what. No other code wakes a component, which the linter enforces.
 var wakeups = [causeCount][]sleeper{
 	// The configuration changes.
-	StateApplied:       {witnessRound},                                    // any object: the witness may have new endpoints
-	SettingsApplied:    {settings},                                        // all objects: anycast addresses need sysctls
-	ServicesApplied:    {relayEndpoints},                                  // an instance may have gained a port to probe
-	InstancesApplied:   {presenceChecks, tenureRecord, trackerRanking},    // the VIPs may differ, and a new yield_on has to end a current outage
-	FollowersChanged:   {settings},                                        // backup_only depends on the services that follow an instance
-	SyncNeedChanged:    {settings},                                        // derived sync needs its daemons, or no longer does
-	SyncDaemonsChanged: {derivedSync, snapshotCache},                      // they have started, or have given way
-	SysctlRestored:     {settings},                                        // a concurrent apply may have set it
-	Reloaded:           {witnessRound, relayDoubt, settings, derivedSync}, // new credentials may let two holders without adverts read each other
-	PartnersChanged:    {relayDoubt, arbiter, witnessRound, settings, derivedSync},
+	StateApplied:       {witnessRound},                                                   // any object: the witness may have new endpoints
+	SettingsApplied:    {settings},                                                       // all objects: anycast addresses need sysctls
+	ServicesApplied:    {relayEndpoints, derivedProbes},                                  // an instance may have gained a port to probe, or a service its first server
+	InstancesApplied:   {presenceChecks, tenureRecord, trackerRanking},                   // the VIPs may differ, and a new yield_on has to end a current outage
+	FollowersChanged:   {settings},                                                       // backup_only depends on the services that follow an instance
+	SyncNeedChanged:    {settings},                                                       // derived sync needs its daemons, or no longer does
+	SyncDaemonsChanged: {derivedSync, snapshotCache},                                     // they have started, or have given way
+	SysctlRestored:     {settings},                                                       // a concurrent apply may have set it
+	SysctlNeedChanged:  {settings},                                                       // recommended services need other sysctls, or other programs' services are known
+	SettingsPassed:     {derivedValues},                                                  // on_failure depends on a sysctl
+	Reloaded:           {witnessRound, relayDoubt, settings, derivedSync, derivedValues}, // new credentials may let two holders without adverts read each other
+	PartnersChanged:    {relayDoubt, arbiter, witnessRound, settings, derivedSync, derivedValues},
 	HandoverFailed:     {balancer}, // the new agent may have begun to change the table
 
 	// Health changes.
@@ -127,6 +131,8 @@ const (
 	trackerRanking
 	arbiter
 	derivedSync
+	derivedProbes
+	derivedValues
 	relayDoubt
 	relayPrompt
 	relayEndpoints
@@ -183,6 +189,10 @@ func (s *System) wakeOne(which sleeper, services []string) {
 		}
 	case derivedSync:
 		s.Learner.Trigger()
+	case derivedProbes:
+		s.Liveness.Trigger()
+	case derivedValues:
+		s.ReviewFacts()
 	case arbiter:
 		s.Arbiter.Trigger()
 	case relayDoubt:

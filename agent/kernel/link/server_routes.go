@@ -28,12 +28,15 @@ type ServerRoutes struct {
 	began  time.Time
 	routes map[netip.Addr]serverRoute
 	inVRFs []vrfSubnet
+	names  map[int]string
 }
 
 type serverRoute struct {
 	missing bool
 	// viaRouter is the index of the outgoing interface if the next hop is a router, and otherwise 0.
 	viaRouter int
+	// link is the index of the outgoing interface, or 0 if there is none or the server is this host.
+	link int
 }
 
 // vrfSubnet is a subnet of an interface in a VRF.
@@ -72,6 +75,20 @@ func (s *ServerRoutes) Problem(server netip.Addr, direct bool) RouteProblem {
 	return RouteProblem{}
 }
 
+// InterfaceTo returns the interface on which IPVS sends to a server, or "" if there is none or the server is this host.
+func (s *ServerRoutes) InterfaceTo(server netip.Addr) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	index := s.lookUp(server).link
+	if _, cached := s.names[index]; index != 0 && !cached {
+		if l, err := s.handle.LinkByIndex(index); err == nil {
+			s.names[index] = l.Attrs().Name
+		}
+	}
+	return s.names[index]
+}
+
 func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 	expired := time.Since(s.began) > serverRoutesTTL
 	if route, cached := s.routes[server]; cached && !expired {
@@ -88,7 +105,7 @@ func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 	}
 	if expired {
 		s.began = time.Now()
-		s.routes = map[netip.Addr]serverRoute{}
+		s.routes, s.names = map[netip.Addr]serverRoute{}, map[int]string{}
 		s.inVRFs, _ = s.vrfs.Get() // a subnet that cannot be read is no problem
 	}
 
@@ -98,6 +115,9 @@ func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {
 		func(target error) bool { return errors.Is(err, target) })
 	if len(found) > 0 && found[0].Gw != nil {
 		route.viaRouter = found[0].LinkIndex
+	}
+	if len(found) > 0 && found[0].Type == unix.RTN_UNICAST {
+		route.link = found[0].LinkIndex
 	}
 
 	s.routes[server] = route

@@ -18,7 +18,7 @@ import (
 //	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, history, new fields
 //	5  new fields in plan notes and health checks
 //	6  the history keeps each caller's changes, and records what it has discarded
-//	7  headers_wo and url_wo; a file gets this layout only with its first object that has one of them
+//	7  headers_wo, url_wo, recommended and a disabled fail_open; a file gets this layout only with its first object that has one of them
 //
 // A release that adds a field adds a layout, too: an older agent's package cannot be installed over a newer layout.
 const SchemaVersion = 7
@@ -28,9 +28,8 @@ const baseLayout = 6
 
 // needsNewestLayout reports whether an encoded object has a member that an agent of baseLayout rejects.
 func needsNewestLayout(data []byte) bool {
-	return slices.ContainsFunc([]string{`"headers_wo_version":`, `"url_wo_version":`, `"recommended":true`}, func(member string) bool {
-		return bytes.Contains(data, []byte(member))
-	})
+	members := []string{`"headers_wo_version":`, `"url_wo_version":`, `"recommended":true`, `"below_percent":0,"disabled":true`}
+	return slices.ContainsFunc(members, func(member string) bool { return bytes.Contains(data, []byte(member)) })
 }
 
 // Buckets and keys of the file, in addition to a bucket for each kind of object.

@@ -12,7 +12,7 @@ import (
 
 func (m Member) provingTrackers() (scripts, others []string) {
 	script := func(name string) spec.CheckScript { return m.Director.CheckScripts[name].Spec }
-	return spec.ProvingTrackers(serving.SyncGroup(m.Director, m.Spec), script)
+	return spec.ProvingTrackers(m.group(), script)
 }
 
 // serviceFailure returns how badly the trackers that prove the service fail.
@@ -47,7 +47,7 @@ func showsStop(script checkScript) bool { return script.Status.Stopped || script
 // mayFailOnlyByPool reports whether a tracked virtual server may be all that fails.
 func (m Member) mayFailOnlyByPool() bool {
 	tracksPool := func(v spec.VRRPInstance) bool { return len(v.TrackVirtualServers) > 0 }
-	return len(m.failingScripts()) == 0 && slices.ContainsFunc(serving.SyncGroup(m.Director, m.Spec), tracksPool)
+	return len(m.failingScripts()) == 0 && slices.ContainsFunc(m.group(), tracksPool)
 }
 
 func failsService(m Member) bool { return m.serviceFailure() != noHarm }

@@ -42,10 +42,13 @@ func memberOf(s *spec.Snapshot, name string, v spec.VRRPInstance) (_ Member, fou
 	return Member{}, false
 }
 
+// group returns the instances that move together with the member's, as they run.
+func (m Member) group() []spec.VRRPInstance { return serving.RunningGroup(m.Director, m.Object) }
+
 // bestPriority returns the effective priority with all trackers in the member's favor.
 func (m Member) bestPriority() int {
 	best := spec.OwnerPriority - 1
-	for _, v := range serving.SyncGroup(m.Director, m.Spec) {
+	for _, v := range m.group() {
 		priority := v.Priority
 		for _, tracks := range []map[string]spec.Track{v.TrackScripts, v.TrackInterfaces, v.TrackVirtualServers} {
 			for _, t := range tracks {
@@ -64,7 +67,7 @@ func (m Member) lostPriority() int { return max(m.bestPriority()-m.Status.Effect
 // failsUnlike reports whether a tracker counts against the member but not against the other one. A tracker that fails
 // on both is no reason to move the VIPs.
 func (m Member) failsUnlike(other Member) bool {
-	for _, v := range serving.SyncGroup(m.Director, m.Spec) {
+	for _, v := range m.group() {
 		for name, t := range v.TrackScripts {
 			here, there := m.Director.CheckScripts[name].Status, other.Director.CheckScripts[name].Status
 			bothKnown := here.Known() && there.Known()
@@ -85,7 +88,7 @@ func (m Member) failsAgain() bool {
 // unfinishedRestart describes a tracked script whose service a takeover hook may still be restarting, or returns "". It prefers
 // one that proves the service.
 func (m Member) unfinishedRestart() (reason string, provesService bool) {
-	for _, v := range serving.SyncGroup(m.Director, m.Spec) {
+	for _, v := range m.group() {
 		for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 			script, track := m.Director.CheckScripts[name], v.TrackScripts[name]
 			if script.Status.Restarting && !track.Inverse && !provesService {

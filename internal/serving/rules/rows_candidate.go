@@ -124,12 +124,12 @@ func (c Case) candidateIsRestarting() Decision {
 // it proves nothing, the move would not be undone either.
 func (c Case) candidateFailsUnprovenScript() Decision {
 	s := c.Candidate
-	for _, v := range serving.SyncGroup(s.Director, s.Spec) {
+	for _, v := range s.group() {
 		for _, name := range slices.Sorted(maps.Keys(v.TrackScripts)) {
 			track, script := v.TrackScripts[name], s.Director.CheckScripts[name]
 			failsOnlyThere := script.Status.IsTrouble() && c.Holder.Director.CheckScripts[name].Status.Passing
 
-			if serving.IsUnclassified(track, script.Spec) && failsOnlyThere {
+			if track.IsUnclassified(script.Spec) && failsOnlyThere {
 				return stay("check script " + name + " fails there; if it does not test the service, set proves_service = false").
 					endedBy(s.listTrackers())
 			}

@@ -3,7 +3,6 @@ package rules
 import (
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -51,7 +50,7 @@ var yieldFacts = []yieldFact{
 
 // yieldsOn reports whether the instance, or another one in its sync group, has a fact in yield_on.
 func (m Member) yieldsOn(fact string) bool {
-	return slices.ContainsFunc(serving.SyncGroup(m.Director, m.Spec), func(v spec.VRRPInstance) bool { return v.YieldsOn(fact) })
+	return slices.ContainsFunc(m.group(), func(v spec.VRRPInstance) bool { return v.YieldsOn(fact) })
 }
 
 // SeeksSuccessor reports whether the member would give up the VIPs to a director that is in order.

@@ -11,7 +11,26 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 )
 
-var healthCheck = attribute.NewObject(spec.DefaultHealthCheck, func(v *spec.HealthCheck) attribute.Fields {
+// Object converts the attribute health_check of one resource.
+type Object struct {
+	object *attribute.Object[spec.HealthCheck]
+}
+
+const requireVIPDescription = "Whether a server must also respond on the VIP, reached by direct routing or through the tunnel as " +
+	"clients reach it. A server that has lost the VIP otherwise passes the check and drops its share of connections. Not supported " +
+	"with `nat` or on a service by firewall mark. See [Checking the VIP](../guides/health-checks.md#checking-the-vip)."
+
+// The attribute differs only in the default of require_vip, because a real server does not know whether its service is recommended.
+var (
+	OfService = newObject(attribute.DerivedBool(requireVIPDescription + " If unset, `recommended` derives a more lenient probe."))
+	OfServer  = newObject(attribute.Bool(false, requireVIPDescription))
+)
+
+func newObject(requireVIP schema.Attribute) Object {
+	return Object{attribute.NewObject(spec.DefaultHealthCheck, func(v *spec.HealthCheck) attribute.Fields { return fields(v, requireVIP) })}
+}
+
+func fields(v *spec.HealthCheck, requireVIP schema.Attribute) attribute.Fields {
 	return attribute.Fields{
 		"interval": attribute.Bind(&v.Interval, attribute.Duration(v.Interval, "Interval between checks of a server, measured from "+
 			"start to start: `10ms` to `24h`."), readInterval, attribute.Unary(attribute.DurationValue)),
@@ -28,10 +47,8 @@ var healthCheck = attribute.NewObject(spec.DefaultHealthCheck, func(v *spec.Heal
 		"flap_damping": attribute.BoolField(&v.FlapDamping, "Whether to keep a flapping server out of service for longer. After it "+
 			"has gone down 3 times in an hour, each further time doubles the consecutive successes required to bring it back, up to "+
 			"32 times `rise`."),
-		"require_vip": attribute.BoolField(&v.RequireVIP, "Whether a server must also respond on the VIP, reached by direct routing "+
-			"or through the tunnel as clients reach it. Without it, a server that has lost the VIP passes the check and drops its "+
-			"share of connections. Not supported with `nat` or on a service by firewall mark. See [Checking the "+
-			"VIP](../guides/health-checks.md#checking-the-vip)."),
+		"require_vip": attribute.Bind(&v.RequireVIP, requireVIP, attribute.Unary(types.Bool.ValueBoolPointer),
+			attribute.Unary(types.BoolPointerValue)),
 		"source": attribute.OptionalStringField(&v.Source, "Source IP address or outgoing network interface for all check types "+
 			"except `script`. The same value applies to every director, so checks fail on a director that does not have the "+
 			"address. If unset, the routing table decides."),
@@ -43,7 +60,7 @@ var healthCheck = attribute.NewObject(spec.DefaultHealthCheck, func(v *spec.Heal
 		}, attribute.Unary(types.Int64.ValueInt64), attribute.IntValue),
 		"script": scriptCheck.Field(&v.Script, scriptDescription),
 	}.With(probeFields(&v.Probes))
-})
+}
 
 func readInterval(v timetypes.GoDuration, fallback spec.Duration) spec.Duration {
 	return attribute.DurationOr(v, fallback, attribute.LongestInterval)
@@ -58,15 +75,18 @@ func readTimeout(v timetypes.GoDuration, fallback spec.Duration) spec.Duration {
 }
 
 // Attribute returns the schema of health_check.
-func Attribute(description string) schema.Attribute { return healthCheck.Single(description) }
+func (h Object) Attribute(description string) schema.Attribute { return h.object.Single(description) }
 
 // Spec reads the attribute; nil if it is null or unknown. config is the same attribute in the configuration,
-// which has the write-only values. It may be null if no secret is needed.
-func Spec(o, config types.Object) *spec.HealthCheck {
+// which has the write-only values. It may be null if no secret is needed. derives means that the directors derive what it omits.
+func (h Object) Spec(o, config types.Object, derives bool) *spec.HealthCheck {
 	if attribute.IsNullOrUnknown(o) {
 		return nil
 	}
-	v := healthCheck.ReadPresent(o, config)
+	v := h.object.ReadPresent(o, config)
+	if !derives {
+		v.FillDefaults()
+	}
 	if attribute.Get[timetypes.GoDuration](o, "timeout").IsNull() {
 		v.Timeout = spec.DefaultCheckTimeout(v.Interval)
 	}
@@ -75,4 +95,11 @@ func Spec(o, config types.Object) *spec.HealthCheck {
 
 // Value returns the attribute. A value that can be written in several ways keeps the form that it has in
 // prior.
-func Value(v *spec.HealthCheck, prior types.Object) types.Object { return healthCheck.Value(v, prior) }
+func (h Object) Value(v *spec.HealthCheck, prior types.Object, derives bool) types.Object {
+	if v != nil && !derives {
+		explicit := *v
+		explicit.RequireVIP = new(v.RequiresVIP())
+		v = &explicit
+	}
+	return h.object.Value(v, prior)
+}

@@ -37,7 +37,6 @@ type Plan struct {
 	targets map[spec.Subject]*target
 	// cutovers has the services whose ports the plan frees or wants.
 	cutovers map[poolID]*cutover
-	advice   advice
 
 	// planning counts the resources that are being planned, including those that wait.
 	planning     int
@@ -60,14 +59,6 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		emptied:  map[string]bool{},
 		targets:  map[spec.Subject]*target{},
 		cutovers: map[poolID]*cutover{},
-		advice: advice{
-			directors: map[string]*plannedDirector{},
-			advisees:  map[spec.Subject]Advisee{},
-			open:      map[spec.Subject]bool{},
-			reported:  map[reportedAdvice]bool{},
-			// Every plan with advice pays for this wait, and the resources that it delays must still be in time for the others.
-			wait: sharedWait{pause: state.Pause() / 4},
-		},
 
 		forWarnings: sharedWait{pause: state.Pause()},
 		forTakers:   sharedWait{pause: state.Pause()},

@@ -174,7 +174,7 @@ func (p *pool) becomesEmpty() bool {
 			drained = server.Status.Drain != nil
 		}
 
-		usable := server.Status.Healthy || service.Spec.FailOpen != nil
+		usable := server.Status.Healthy || service.Spec.FailOpen.IsOn()
 		mayBeUsable := usable || server.Status.Phase() == spec.CheckPending
 		if mayBeUsable && weight > 0 && !drained {
 			return false

@@ -59,13 +59,8 @@ func (p *Plan) awaitQuiet(ctx context.Context, w *sharedWait, done func() bool) 
 }
 
 // othersAreBusy reports whether a resource is being planned that a wait has to outlast. Warnings also outlast the cutover guard,
-// because Terraform plans the servers of a service only after it. Advice outlasts nothing: a busy resource may be waiting for one
-// that the advice delays.
+// because Terraform plans the servers of a service only after it.
 func (p *Plan) othersAreBusy(w *sharedWait) bool {
-	if w == &p.advice.wait {
-		return false
-	}
-
 	idle := p.forWarnings.waiters
 	if w == &p.forTakers {
 		idle += p.forTakers.waiters

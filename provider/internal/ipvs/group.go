@@ -56,16 +56,8 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 		return keys
 	}
 	k.Impact = groupImpact
-	k.Protection = &lifecycle.Protection[spec.RealServerGroup]{Parts: serversOfGroup}
 	k.Cutover = groupCutover
 	k.Alternative = "lvs_real_server"
 	k.Naming = lifecycle.Naming[spec.RealServerGroup]{Attribute: "virtual_server", Parent: spec.KindVirtualServer}
 	return k
-}
-
-func serversOfGroup(service string, group spec.RealServerGroup) (servers []spec.Change) {
-	for address, server := range group.Servers {
-		servers = append(servers, spec.Change{Kind: spec.KindRealServer, Key: cluster.JoinKey(service, address), Value: server})
-	}
-	return servers
 }

@@ -21,7 +21,7 @@ func serviceImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.Vir
 	if c.Replaces {
 		return p.AddReplacedService(ctx, c, serviceWarnings)
 	}
-	return append(serviceWarnings(c), p.ExplainRecommended(c)...)
+	return append(serviceWarnings(c), p.ExplainRecommendedService(c)...)
 }
 
 // serviceWarnings warns of a change that takes a service away from where clients reach it, or reroutes its servers.

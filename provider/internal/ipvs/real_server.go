@@ -61,7 +61,6 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 	k.Rollout = verifierFirst(serverChecks)
 	k.Drains = func(_ *spec.Snapshot, key string) []string { return []string{key} }
 	k.Impact = serverImpact
-	k.Protection = &lifecycle.Protection[spec.RealServer]{}
 	k.Cutover = serverCutover
 	k.Alternative = "lvs_real_server_group"
 	k.UpdateOptions = client.PutOptions{Ungroup: true}

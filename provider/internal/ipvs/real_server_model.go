@@ -74,7 +74,7 @@ func (m *realServerModel) ToSpec(director string) spec.RealServer {
 
 	v.Description = attribute.StringOr(m.Description, "")
 	v.Backup = attribute.BoolOr(m.Backup, false)
-	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
+	v.HealthCheck = healthcheck.OfServer.Spec(m.HealthCheck, m.configHealthCheck, false)
 	v.InitialState = attribute.StringOr[spec.InitialState](m.InitialState, "")
 	v.DrainTimeout = attribute.DurationPointer(m.DrainTimeout, spec.DefaultDrainTimeout)
 	v.SlowStart = attribute.DurationPointer(m.SlowStart, 0)
@@ -93,7 +93,7 @@ func (m *realServerModel) FromSpecs(actual map[string]spec.RealServer) {
 		m.Backup = types.BoolValue(v.Backup)
 	}
 	m.Description = attribute.StringOrNull(v.Description, m.Description)
-	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
+	m.HealthCheck = healthcheck.OfServer.Value(v.HealthCheck, m.HealthCheck, false)
 	m.InitialState = attribute.StringOrNull(v.InitialState, m.InitialState)
 	m.DrainTimeout = attribute.DurationPointerValue(v.DrainTimeout)
 	m.SlowStart = attribute.DurationPointerValue(v.SlowStart)
@@ -201,7 +201,7 @@ func serverAttributes() map[string]schema.Attribute {
 		"lower_threshold": attribute.Int(d.LowerThreshold, "Connection count below which a server that reached "+
 			"`upper_threshold` receives new connections again. Must be less than `upper_threshold`. With 0, the kernel "+
 			"uses three quarters of `upper_threshold`."),
-		"health_check": healthcheck.Attribute("Health check that each director runs against this server. At least one " +
+		"health_check": healthcheck.OfServer.Attribute("Health check that each director runs against this server. At least one " +
 			"check type is required, and all configured types must pass. Defaults to the virtual server's health check."),
 		"initial_state": schema.StringAttribute{
 			Optional: true,

@@ -30,7 +30,6 @@ func virtualServerKind() lifecycle.Kind[spec.VirtualServer, spec.VirtualServerSt
 	k.Outage = serviceOutage
 	k.Impact = serviceImpact
 	k.Cutover = serviceCutover
-	k.Protection = &lifecycle.Protection[spec.VirtualServer]{GetsAdvice: true}
 	k.CheckResults = checkresult.OfService
 	k.Suppressible = suppressible
 	k.Rollout = planServiceRollout

@@ -2,6 +2,8 @@ package ipvs
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/hashicorp/terraform-plugin-framework-nettypes/iptypes"
 	"github.com/hashicorp/terraform-plugin-framework-timetypes/timetypes"
@@ -9,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/setdefault"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/drift"
@@ -75,6 +78,10 @@ func (m *virtualServerModel) ToSpec(director string) spec.VirtualServer {
 	v.Family = attribute.StringOr[spec.Family](m.Family, "")
 	v.Protocol = attribute.StringOr(m.Protocol, v.Protocol)
 
+	v.Recommended = attribute.BoolOr(m.Recommended, true)
+	if v.Recommended {
+		v.Scheduler = recommended.Scheduler
+	}
 	v.Scheduler = attribute.StringOr(m.Scheduler, v.Scheduler)
 	v.SchedulerFlags = attribute.StringSet(m.SchedulerFlags)
 	v.ForwardingMethod = attribute.StringOr[spec.ForwardingMethod](m.ForwardingMethod, "")
@@ -82,10 +89,9 @@ func (m *virtualServerModel) ToSpec(director string) spec.VirtualServer {
 	v.SourceNAT = sourceNATObject.ReadKnown(m.SourceNAT)
 	v.Clients = clientsObject.ReadKnown(m.Clients)
 	v.Persistence = persistenceObject.ReadPresent(m.Persistence, types.Object{})
-	v.Recommended = attribute.BoolOr(m.Recommended, true)
 	v.OnePacket = attribute.BoolOr(m.OnePacket, false)
 
-	v.HealthCheck = healthcheck.Spec(m.HealthCheck, m.configHealthCheck)
+	v.HealthCheck = healthcheck.OfService.Spec(m.HealthCheck, m.configHealthCheck, v.Recommended)
 	v.InitialState = attribute.StringOr(m.InitialState, v.InitialState)
 	v.DrainTimeout = attribute.DurationOr(m.DrainTimeout, v.DrainTimeout, v.DrainTimeout)
 	v.SlowStart = attribute.DurationOr(m.SlowStart, v.SlowStart, v.SlowStart)
@@ -119,7 +125,7 @@ func (m *virtualServerModel) FromSpecs(actual map[string]spec.VirtualServer) {
 	m.Recommended = types.BoolValue(v.Recommended)
 	m.OnePacket = types.BoolValue(v.OnePacket)
 
-	m.HealthCheck = healthcheck.Value(v.HealthCheck, m.HealthCheck)
+	m.HealthCheck = healthcheck.OfService.Value(v.HealthCheck, m.HealthCheck, v.Recommended)
 	m.InitialState = types.StringValue(string(v.InitialState))
 	m.DrainTimeout = attribute.DurationValue(v.DrainTimeout)
 	m.SlowStart = attribute.DurationValue(v.SlowStart)
@@ -141,6 +147,9 @@ func (m *virtualServerModel) specToValidate() spec.VirtualServer {
 	if m.Protocol.IsUnknown() {
 		v.Protocol = spec.UDP
 	}
+	if m.Recommended.IsUnknown() {
+		v.Recommended = false
+	}
 	if m.Scheduler.IsUnknown() {
 		v.Scheduler = ""
 	}
@@ -150,7 +159,23 @@ func (m *virtualServerModel) specToValidate() spec.VirtualServer {
 func (m *virtualServerModel) Validate(director string) spec.FieldErrors {
 	v := m.specToValidate()
 	v.Notify = notify.SpecToValidate(m.Notify, m.configNotify, director)
-	return append(spec.ValidateName(m.Key()), v.Validate()...)
+
+	return slices.Concat(spec.ValidateName(m.Key()), v.Validate(), validateOnePacket(v))
+}
+
+// validateOnePacket rejects the schedulers that compare connection counts. one_packet keeps those at 0, so one server gets all
+// packets. The agent accepts them, because stored services may have them.
+func validateOnePacket(v spec.VirtualServer) spec.FieldErrors {
+	countsConnections := slices.Contains([]string{"lc", "wlc", "sed", "nq"}, v.Scheduler)
+	if !v.Recommended || !v.OnePacket || v.Protocol != spec.UDP || !countsConnections {
+		return nil
+	}
+
+	return spec.FieldErrors{{
+		Pointer: "/scheduler",
+		Detail: fmt.Sprintf("%s counts connections, and one_packet leaves none, so one server would get all packets: use %s, or omit it",
+			v.Scheduler, recommended.Scheduler),
+	}}
 }
 
 func (m *virtualServerModel) ConfigPointer(director, pointer string) string {
@@ -210,8 +235,9 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"protocol": attribute.String(string(d.Protocol), "Transport protocol: "+attribute.CodeList(spec.Protocols())+". "+
 				"With `firewall_mark`, it does not identify the service; set it to the protocol of the marked packets if "+
 				"they all use the same one."),
-			"scheduler": attribute.String(d.Scheduler, "IPVS scheduler: "+attribute.CodeList(spec.Schedulers())+". "+
-				"The plan checks that each director's kernel supports it."),
+			"scheduler": attribute.RecommendedString(types.StringValue(recommended.Scheduler), d.Scheduler, "IPVS scheduler: "+
+				attribute.CodeList(spec.Schedulers())+". The plan checks that each director's kernel supports it. Defaults to `"+
+				recommended.Scheduler+"`, or to `"+d.Scheduler+"` with `recommended = false`."),
 			"scheduler_flags": schema.SetAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
@@ -233,16 +259,16 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"source_nat":  sourceNATAttribute(),
 			"clients":     clientsAttribute(),
 			"persistence": persistenceAttribute(),
-			"recommended": attribute.Bool(true, "Whether the directors derive what keeps the service's traffic safe. On a VRRP "+
-				"instance, they sync its connections over their API, so that those survive a failover. `false` is plain IPVS, "+
-				"which an agent of 0.9.0 requires."),
+			"recommended": attribute.Bool(true, "Whether the directors [derive what keeps the traffic safe](../guides/defaults.md) where you "+
+				"omit it: connection sync, probes of the servers, a narrow `fail_open`, and sysctls such as the forwarding for `nat`. "+
+				"`false` is plain IPVS, which an agent of 0.9.0 requires."),
 			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+
 				"connections. Use it on UDP or firewall mark services with single-packet requests, such as DNS."),
-			"health_check": healthcheck.Attribute("Health check that each director runs against the real servers, such as `{ tcp " +
+			"health_check": healthcheck.OfService.Attribute("Health check that each director runs against the real servers, such as `{ tcp " +
 				"= {} }` or `{ http = { path = \"/healthz\" } }`. At least one check type is required, and all configured types " +
 				"must pass. A server enters service after its first successful check. After `fall` consecutive failures, it is " +
-				"taken out according to `on_failure`. If unset, every server counts as healthy. A real server can override the " +
-				"check."),
+				"taken out according to `on_failure`. If unset, `recommended` probes the servers' port, and otherwise every server " +
+				"counts as healthy. A real server can override the check."),
 			"initial_state": attribute.String(string(d.InitialState), "State of a real server before its first check. "+
 				"With `down`, it stays out of the IPVS table until it passes. With `up`, it is in service until it "+
 				"fails. Servers that are already in the table when the agent starts keep their state. A real server can "+
@@ -254,8 +280,8 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 					"connections can finish. The default is `quiesce` wherever weight 0 stops new traffic. It does not with the " +
 					"`dh` scheduler, with `sh` or `mh` without the fallback flag, over UDP (existing flows stay on the server), " +
 					"or with `persistence` (known clients return to it). There, the default is `remove` and `quiesce` is " +
-					"rejected, although the `expire_quiescent_template` sysctl allows it with `persistence`. A real server can " +
-					"override this setting.",
+					"rejected, although the `expire_quiescent_template` sysctl allows it with `persistence`. `recommended` " +
+					"turns that on, and then defaults to `quiesce` there. A real server can override this setting.",
 			},
 			"drain_timeout": attribute.Duration(d.DrainTimeout, "How long a real server that you remove from the configuration "+
 				"stays in the IPVS table with weight 0, so that its connections can finish: `0s` (remove immediately) to `24h`. "+

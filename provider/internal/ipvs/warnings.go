@@ -76,7 +76,7 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningAddressElsewhere: "no VRRP instance has the VIP",
 	spec.WarningNotRedundant:     "no second director can serve it",
 	spec.WarningUnconfirmed:      "no backup director can test a change by connecting to the VIP",
-	spec.WarningNoHealthCheck:    "a real server has no health check",
+	spec.WarningNoHealthCheck:    "no effect, because only `lvs-agent doctor` reports it",
 	spec.WarningServiceDown:      "the service is down",
 	spec.WarningTCPCheckOfMySQL:  "a `tcp` check connects to port 3306",
 }

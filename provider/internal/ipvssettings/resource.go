@@ -19,7 +19,6 @@ func ipvsSettingsKind() lifecycle.Kind[spec.IPVSSettings, spec.IPVSSettingsState
 	k.Identity = lifecycle.Singleton("IPVS settings", spec.IPVSSettingsKey)
 	k.Suppressible = suppressible
 	k.NetImpact = settingsImpact
-	k.Protection = &lifecycle.Protection[spec.IPVSSettings]{}
 	k.Rules = conflicts.IPVSSettings
 	k.Rollout = planRollout
 	return k

@@ -36,7 +36,6 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 		return
 	}
 
-	r.planProtection(ctx, req, resp, m, m, false)
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
 	r.planEdit(ctx, resp, m, "", "")
 	r.checkCutover(ctx, req, resp, m, m, false)

@@ -70,7 +70,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	r.planStatuses(ctx, resp, p)
 	r.planIdentity(ctx, req, resp, p)
 	r.propose(resp, p)
-	r.planProtection(ctx, req, resp, p.prior, p.plan, p.replaces)
+	r.review(ctx, req, resp, p)
 	r.checkCutover(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.warnOfImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 
@@ -87,7 +87,6 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 
 	r.warnOfNetImpact(ctx, req, resp, p.prior, p.plan, p.replaces)
 	r.planReferences(ctx, resp, p)
-	r.addAdvice(ctx, resp, p)
 }
 
 // acceptsOutages is also true for a destroy, because that begins with an ordinary plan which is never applied.

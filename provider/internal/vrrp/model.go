@@ -54,6 +54,7 @@ type instanceModel struct {
 	YieldOn               types.Set            `tfsdk:"yield_on"`
 	DrainTimeout          timetypes.GoDuration `tfsdk:"drain_timeout"`
 	ServicePorts          types.List           `tfsdk:"service_ports"`
+	Recommended           types.Bool           `tfsdk:"recommended"`
 	Notify                types.Map            `tfsdk:"notify"`
 
 	// configNotify has the secrets of the configuration's notify. They are null in a plan and a state.
@@ -118,10 +119,15 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.TrackInterfaces = trackObject.ReadMap(m.TrackInterfaces, types.Map{})
 	v.TrackVirtualServers = trackObject.ReadMap(m.TrackVirtualServers, types.Map{})
 
-	v.YieldOn = attribute.StringSet(m.YieldOn)
+	if !m.YieldOn.IsNull() {
+		v.YieldOn = append([]string{}, attribute.StringSet(m.YieldOn)...)
+	}
 	v.DrainTimeout = attribute.DurationPointer(m.DrainTimeout, 0)
 	v.ServicePorts = attribute.StringList(m.ServicePorts)
 	v.Notify = notify.Spec(m.Notify, m.configNotify, "")
+
+	v.Recommended = attribute.BoolOr(m.Recommended, true)
+	v.FillDefaults()
 	return v
 }
 
@@ -208,10 +214,22 @@ func (m *instanceModel) sharedFromSpec(v spec.VRRPInstance) {
 	m.TrackScripts = trackObject.MapValue(v.TrackScripts, m.TrackScripts)
 	m.TrackInterfaces = trackObject.MapValue(v.TrackInterfaces, m.TrackInterfaces)
 	m.TrackVirtualServers = trackObject.MapValue(v.TrackVirtualServers, m.TrackVirtualServers)
-	m.YieldOn = attribute.StringSetOrNull(v.YieldOn, m.YieldOn)
+	m.Recommended = types.BoolValue(v.Recommended)
+	m.YieldOn = yieldOnValue(v, m.YieldOn)
 	m.DrainTimeout = attribute.DurationPointerValue(v.DrainTimeout)
 	m.ServicePorts = attribute.StringListValue(v.ServicePorts, m.ServicePorts)
 	m.Notify = notify.Value(v.Notify, m.Notify)
+}
+
+// yieldOnValue returns yield_on. An empty one differs from null only with recommended.
+func yieldOnValue(v spec.VRRPInstance, prior types.Set) types.Set {
+	switch {
+	case !v.Recommended:
+		return attribute.StringSetOrNull(v.YieldOn, prior)
+	case v.YieldOn == nil:
+		return types.SetNull(types.StringType)
+	}
+	return attribute.StringSetValue(v.YieldOn)
 }
 
 func (m *instanceModel) Validate(director string) spec.FieldErrors {
@@ -322,6 +340,9 @@ func instanceSchema(ctx context.Context) schema.Schema {
 			"track_primary_interface": attribute.OptionalBool("Whether the instance is in `fault` while its `interface` is " +
 				"down or has no carrier. Defaults to `true`. Set it to `false` if adverts use a direct cable, and note the " +
 				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
+			"recommended": attribute.Bool(true, "Whether the directors [derive the safe value](../guides/defaults.md) of `yield_on`, "+
+				"`drain_timeout`, `checksum_compatibility` and a tracker's `weight` and `proves_service` where you omit them. `false` is "+
+				"plain VRRP, which an agent of 0.9.0 requires."),
 			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its check succeeds"),
 			"yield_on": schema.SetAttribute{
 				ElementType: types.StringType,
@@ -331,13 +352,14 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"`proves_service`); the VIPs then also stay away from a director whose service fails repeatedly. `network`: " +
 					"the director has lost its router, or receives nothing. `superseded`: its database is no longer the rightful " +
 					"primary, because a replica has been promoted, or because it was a replica and restarted writable. If unset, " +
-					"these failures move the VIPs only through the trackers' weights, as in keepalived. See " +
+					"`recommended` derives it where any working backup can take the clients. With `[]`, these failures move the VIPs " +
+					"only through the trackers' weights, as in keepalived. See " +
 					"[Following the service](../guides/local-services.md#following-the-service).",
 			},
 			"drain_timeout": attribute.OptionalDuration("How long open TCP connections to a program on the director, such as a " +
 				"proxy, may continue there after a planned move of the VIPs. The new active director forwards their packets " +
-				"meanwhile. Connections that remain at the timeout are reset, and `0s` resets them immediately. If unset, a move " +
-				"breaks them without a reset. See [Draining " +
+				"meanwhile. Connections that remain at the timeout are reset, and `0s` resets them immediately. If unset, `recommended` " +
+				"derives `5m` for a stateless service and `0s` for any other. Otherwise, a move breaks them without a reset. See [Draining " +
 				"connections](../guides/local-services.md#draining-connections)."),
 			"service_ports": schema.ListAttribute{
 				ElementType: types.StringType,

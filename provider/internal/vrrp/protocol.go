@@ -7,7 +7,6 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework-validators/listvalidator"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
-	"github.com/hashicorp/terraform-plugin-framework/resource/schema/stringdefault"
 	"github.com/hashicorp/terraform-plugin-framework/schema/validator"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
@@ -39,14 +38,10 @@ func addProtocolAttributes(attributes map[string]schema.Attribute) {
 		"version": attribute.Int(d.Version, "VRRP version: `3` (RFC 9568), or `2` (RFC 3768, IPv4 only) for routers that "+
 			"do not support version 3. An instance uses only one version. Version 2 requires an interval in whole "+
 			"seconds."),
-		"checksum_compatibility": schema.StringAttribute{
-			Optional: true,
-			Computed: true,
-			Default:  stringdefault.StaticString(string(d.ChecksumCompatibility)),
-			MarkdownDescription: "Checksum of outgoing version 3 IPv4 adverts: `rfc9568`, or `rfc5798`, which includes a " +
-				"pseudo-header and is what keepalived expects by default. Incoming adverts can use either. Defaults to " +
-				"`rfc9568`.",
-		},
+		"checksum_compatibility": attribute.RecommendedString(types.StringNull(), string(d.ChecksumCompatibility),
+			"Checksum of outgoing version 3 IPv4 adverts: `rfc9568`, or `rfc5798`, which includes a pseudo-header and is what "+
+				"keepalived expects by default. Incoming adverts can use either. Defaults to `rfc9568`. With `recommended`, a "+
+				"director switches to the form that it last received."),
 		"auth_pass_wo": attribute.Secret("Version 2 only: password of at most 8 bytes, sent in cleartext in adverts "+
 			"(authentication type PASS). AH authentication, which RFC 3768 removed from VRRP, is not supported.",
 			"auth_pass_wo_version"),
@@ -90,7 +85,7 @@ func authPassPointer(pointer string) string {
 // protocolToSpec sets the fields of the protocol in a spec.
 func (m *protocolModel) protocolToSpec(v *spec.VRRPInstance) {
 	v.Version = attribute.IntOr(m.Version, v.Version)
-	v.ChecksumCompatibility = attribute.StringOr(m.ChecksumCompatibility, v.ChecksumCompatibility)
+	v.ChecksumCompatibility = attribute.StringOr[spec.ChecksumCompatibility](m.ChecksumCompatibility, "")
 	v.AuthPass = m.configAuthPass
 	v.AuthPassVersion = attribute.IntOr(m.AuthPassWOVersion, 0)
 	v.AuthHMAC = authHMACSpec(m.AuthHMAC, m.configAuthHMAC)
@@ -101,7 +96,7 @@ func (m *protocolModel) protocolToSpec(v *spec.VRRPInstance) {
 // protocolFromSpec sets the attributes of the protocol from a spec.
 func (m *protocolModel) protocolFromSpec(v spec.VRRPInstance) {
 	m.Version = types.Int64Value(int64(v.Version))
-	m.ChecksumCompatibility = types.StringValue(string(v.ChecksumCompatibility))
+	m.ChecksumCompatibility = attribute.StringOrNull(v.ChecksumCompatibility, m.ChecksumCompatibility)
 	m.AuthPassWO = types.StringNull()
 	m.AuthPassWOVersion = attribute.IntValue(v.AuthPassVersion, m.AuthPassWOVersion)
 	m.AuthHMAC = authHMACObject.Value(v.AuthHMAC, m.AuthHMAC)

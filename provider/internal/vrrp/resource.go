@@ -2,14 +2,17 @@
 package vrrp
 
 import (
+	"context"
 	"net/netip"
 
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
@@ -32,7 +35,10 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 		"/virtual_routes/*/onlink": {"../via"},
 	}
 	k.Warnings = instanceWarnings
-	k.Protection = &lifecycle.Protection[spec.VRRPInstance]{GetsAdvice: true}
+	k.Review = review
+	k.Impact = func(_ context.Context, p *impact.Plan, c change) diag.Diagnostics {
+		return p.ExplainRecommendedInstance(c)
+	}
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure
 	k.Ineligible = ineligible

@@ -93,20 +93,31 @@ func (m *instanceModel) ConfigWarnings() (warnings spec.Warnings) {
 		}
 	}
 
-	return append(warnings, m.weightWarnings(priorities)...)
+	return append(warnings, m.configuredWeightWarnings(priorities)...)
 }
 
-// weightWarnings warns of weights that can never cause a failover. priorities has those of the members, where known.
-func (m *instanceModel) weightWarnings(priorities []int) spec.Warnings {
+// configuredWeightWarnings judges the weights if that needs no other resource. priorities has those of the members, where known.
+func (m *instanceModel) configuredWeightWarnings(priorities []int) spec.Warnings {
 	v := m.ToSpec("")
-	mayYield := v.YieldsOn(spec.YieldOnService) || !isKnown(m.YieldOn)
-	if mayYield || len(m.Members.Elements()) == 1 {
+	if derivesYield(v) || !isKnown(m.YieldOn) || len(m.Members.Elements()) == 1 {
+		return nil
+	}
+
+	if !isKnown(m.Members, m.TrackScripts, m.TrackInterfaces, m.TrackVirtualServers) {
+		priorities = nil
+	}
+	return weightWarnings(m.Key(), v, priorities)
+}
+
+// weightWarnings warns of weights that can never cause a failover.
+func weightWarnings(name string, v spec.VRRPInstance, priorities []int) spec.Warnings {
+	if v.YieldsOn(spec.YieldOnService) {
 		return nil
 	}
 
 	if v.HasIdleWeight() {
 		return spec.Warnings{{
-			Code: spec.WarningWeightWithoutPreempt, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/preempt",
+			Code: spec.WarningWeightWithoutPreempt, Object: spec.KindVRRPInstance.Named(name), Pointer: "/preempt",
 			Message: "with preempt = false, a tracker's weight never causes a failover: a director whose tracker fails " +
 				"stays active" + syncGroupCaveat(v),
 			Fix: `set yield_on = ["service"], remove preempt = false, or use weight = 0 for a tracker that cannot fail on all ` +
@@ -114,9 +125,6 @@ func (m *instanceModel) weightWarnings(priorities []int) spec.Warnings {
 		}}
 	}
 
-	if !isKnown(m.Members, m.TrackScripts, m.TrackInterfaces, m.TrackVirtualServers) {
-		return nil
-	}
 	small, found := serving.FindSmallWeights(v, priorities)
 	if !found {
 		return nil
@@ -129,7 +137,7 @@ func (m *instanceModel) weightWarnings(priorities []int) spec.Warnings {
 	}
 
 	return spec.Warnings{{
-		Code: spec.WarningWeightTooSmall, Object: spec.KindVRRPInstance.Named(m.Key()), Pointer: "/members",
+		Code: spec.WarningWeightTooSmall, Object: spec.KindVRRPInstance.Named(name), Pointer: "/members",
 		Message: small.Problem() + syncGroupCaveat(v), Fix: fix,
 	}}
 }
@@ -163,8 +171,8 @@ var suppressible = lifecycle.Suppressible{
 	spec.WarningLoneSyncGroup:        "no other instance is in the `sync_group`",
 	spec.WarningNotRedundant:         "no second director can serve the VIPs",
 	spec.WarningUnconfirmed:          "no backup director can test a change by connecting to the VIP",
-	spec.WarningNoConnectionSync:     "a virtual server has neither `recommended` nor `connection_sync`, so its connections break at a failover",
-	spec.WarningPortReuse:            "`expire_nodest_conn` is not set",
+	spec.WarningNoConnectionSync:     "no effect, because only `lvs-agent doctor` reports it",
+	spec.WarningPortReuse:            "no effect, because only `lvs-agent doctor` reports it",
 	spec.WarningNoTracker:            "nothing checks the director's own service",
 	spec.WarningPrefixTooShort:       "a VIP's subnet is larger than that of its interface",
 	spec.WarningVIPOffSubnet:         "a new or moved VIP is in no subnet of its interface",

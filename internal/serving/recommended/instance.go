@@ -1,0 +1,193 @@
+package recommended
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+const (
+	// statelessDrain lets the connections to a proxy finish.
+	statelessDrain = spec.Duration(5 * time.Minute)
+	// lastResortWeight takes any priority down to 1.
+	lastResortWeight = -253
+)
+
+// group is a sync group, or an instance without one.
+type group struct {
+	spec.Desired
+	facts   Facts
+	members []spec.VRRPInstance
+	service LocalService
+	// isLocal means that a program on the directors serves the VIPs, or may.
+	isLocal bool
+	// balances means that a virtual server is on the VIPs.
+	balances bool
+}
+
+func instanceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedInstance {
+	all := map[string]*spec.DerivedInstance{}
+	isBalanced := balancedInstances(d)
+
+	for _, names := range spec.Groups(d.VRRPInstances) {
+		g := group{Desired: d, facts: facts, service: LocalServiceOf(d, names, facts), balances: slices.ContainsFunc(names, isBalanced)}
+		for _, name := range names {
+			g.members = append(g.members, d.VRRPInstances[name])
+		}
+		hasPorts := g.some(func(v spec.VRRPInstance) bool { return len(v.ServicePorts) > 0 })
+		g.isLocal = g.service.Tracked || g.service.Undecided || hasPorts
+
+		for i, v := range g.members {
+			if derived := g.derive(v); len(derived.Reasons) > 0 {
+				all[names[i]] = &derived
+			}
+		}
+	}
+	return all
+}
+
+// balancedInstances returns a test for the instances with a virtual server on their VIPs. A firewall mark may match none of them.
+func balancedInstances(d spec.Desired) func(instance string) bool {
+	addresses, followed := map[netip.Addr]bool{}, map[string]bool{}
+	for _, v := range d.VirtualServers {
+		addresses[v.Address], followed[v.Follow] = true, true
+	}
+
+	return func(name string) bool {
+		return followed[name] || slices.ContainsFunc(d.VRRPInstances[name].VIPs(), func(vip netip.Addr) bool { return addresses[vip] })
+	}
+}
+
+func (g group) some(matches func(spec.VRRPInstance) bool) bool {
+	return slices.ContainsFunc(g.members, matches)
+}
+
+func (g group) derive(v spec.VRRPInstance) spec.DerivedInstance {
+	if !v.Recommended {
+		return spec.DerivedInstance{}
+	}
+	derived := spec.DerivedInstance{Reasons: spec.Reasons{}}
+
+	if facts, reason := g.yieldOn(); facts != nil {
+		derived.YieldOn, derived.Reasons["/yield_on"] = facts, reason
+	}
+	if timeout, reason := g.drainTimeout(); timeout != nil {
+		derived.DrainTimeout, derived.Reasons["/drain_timeout"] = timeout, reason
+	}
+
+	for name, tracker := range v.TrackScripts {
+		script, at := g.CheckScripts[name], jsontext.Pointer("/track_scripts").AppendToken(name)
+
+		if proves, reason := g.provesService(tracker, script); reason != "" {
+			derived.ProvesService = with(derived.ProvesService, name, proves)
+			derived.Reasons[string(at.AppendToken("proves_service"))] = reason
+		}
+		if tracker.WeightOmitted && testsService(g.Desired, tracker, script, g.facts) && !tracker.Inverse && g.mayHoldAsLastResort() {
+			derived.Weights = with(derived.Weights, name, lastResortWeight)
+			derived.Reasons[string(at.AppendToken("weight"))] = "if the check fails on all directors, it may be wrong, so one keeps the VIPs"
+		}
+	}
+	return derived
+}
+
+func with[V bool | int](m map[string]V, key string, value V) map[string]V {
+	if m == nil {
+		m = map[string]V{}
+	}
+	m[key] = value
+	return m
+}
+
+func isOwner(v spec.VRRPInstance) bool { return v.Priority == spec.OwnerPriority }
+
+// yieldOn returns nil unless any working backup can take the clients. The backup of an unknown service may be a replica.
+// A fact of one member applies to the whole group, and so does an explicit list.
+func (g group) yieldOn() (facts []string, reason string) {
+	isDecided := g.some(func(v spec.VRRPInstance) bool { return v.YieldOn != nil })
+	if isDecided || g.some(isOwner) {
+		return nil, ""
+	}
+
+	both := []string{spec.YieldOnNetwork, spec.YieldOnService}
+	switch {
+	case g.service.hasPrimary:
+		return append(both, spec.YieldOnSuperseded), "a check script selects the primary database"
+	case g.service.hasRole:
+		return both, "a check script selects the role of a database"
+	case g.service.IsStateless():
+		return both, "the check scripts test a stateless service"
+	case g.isLocal:
+		return nil, ""
+	case g.balances:
+		return []string{spec.YieldOnNetwork}, "the VIPs only have virtual servers"
+	case g.routes():
+		return []string{spec.YieldOnNetwork}, "the VIPs are those of a gateway"
+	}
+	return nil, ""
+}
+
+// routes reports whether the group connects networks. A sync group or a ping alone is no proof: an unchecked database can have both.
+func (g group) routes() bool {
+	interfaces := map[string]bool{}
+	for _, v := range g.members {
+		for iface := range v.AddressesOn() {
+			interfaces[iface] = true
+		}
+	}
+
+	sysctls := sysctlsOf(g.Desired)
+	forwards := isOn(sysctls.IPForward) || isOn(sysctls.IPv6Forward)
+	return len(interfaces) > 1 || forwards && len(g.VirtualServers) == 0
+}
+
+func isOn(setting *bool) bool { return setting != nil && *setting }
+
+// drainTimeout returns nil for IPVS and gateways, whose connections outlast a move, and beside keepalived, which cannot forward them.
+func (g group) drainTimeout() (_ *spec.Duration, reason string) {
+	isDecided := g.some(func(v spec.VRRPInstance) bool { return v.DrainTimeout != nil })
+
+	switch {
+	case isDecided, !g.isLocal, g.balances, !g.facts.HasPartners, !g.facts.CanDrain:
+		return nil, ""
+	case g.service.IsStateless():
+		return new(statelessDrain), "the connections to a stateless service can finish on the former active director"
+	}
+	return new(spec.Duration(0)), "the service may be a database, whose clients must not keep writing to a former primary"
+}
+
+// provesService returns no reason if the default of Track.Proves stands.
+func (g group) provesService(tracker spec.Track, script spec.CheckScript) (proves bool, reason string) {
+	switch {
+	case tracker.ProvesService != nil, tracker.Inverse:
+		return false, ""
+	case NeedsClassification(tracker, script) && ChecksStateless(script):
+		return true, "the process is that of a stateless service"
+
+	// Without a weight, a failure is a fault, in which the director really cannot serve.
+	case tracker.Weight != 0 && probesOtherHost(g.Desired, script, g.facts):
+		return false, "the script probes another host, so only its weight counts"
+	}
+	return false, ""
+}
+
+// mayHoldAsLastResort reports whether the lowest priority moves the VIPs as surely and as soon as a fault does.
+func (g group) mayHoldAsLastResort() bool {
+	needsFault := func(v spec.VRRPInstance) bool {
+		return isOwner(v) || !v.Preempt || v.PreemptDelay > 0 || runsProgramInFault(v)
+	}
+	return g.service.IsStateless() && g.facts.HasPartners && !g.some(needsFault)
+}
+
+// runsProgramInFault reports whether a hook may rely on the fault, for example to restart the service.
+func runsProgramInFault(v spec.VRRPInstance) bool {
+	for _, hook := range v.Notify {
+		if hook.Webhook == nil && hook.Covers(string(spec.InstanceFault)) {
+			return true
+		}
+	}
+	return false
+}

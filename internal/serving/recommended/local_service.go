@@ -1,0 +1,103 @@
+package recommended
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// LocalService is what the check scripts of a sync group reveal about the program behind its VIPs.
+type LocalService struct {
+	// Tracked means that a script tests the service, and Undecided that one may or may not.
+	Tracked, Undecided bool
+	// mayHaveState means that a script tests a service that is not known to be stateless.
+	mayHaveState bool
+	// hasRole means that a script selects a database by its role, and hasPrimary that only one should pass.
+	hasRole, hasPrimary bool
+}
+
+// IsStateless reports whether any director whose checks pass can take the clients.
+func (s LocalService) IsStateless() bool { return s.Tracked && !s.Undecided && !s.mayHaveState }
+
+// LocalServiceOf classifies the service of some instances that move together.
+func LocalServiceOf(d spec.Desired, group []string, facts Facts) (s LocalService) {
+	for _, instance := range group {
+		for name, tracker := range d.VRRPInstances[instance].TrackScripts {
+			script := d.CheckScripts[name]
+
+			switch {
+			case testsService(d, tracker, script, facts):
+				s.Tracked = true
+				s.mayHaveState = s.mayHaveState || !ChecksStateless(script)
+				s.hasRole = s.hasRole || script.SelectsRole()
+				s.hasPrimary = s.hasPrimary || script.SelectsPrimary()
+			case NeedsClassification(tracker, script):
+				s.Undecided = true
+			}
+		}
+	}
+	return s
+}
+
+// MayTestService reports whether a tracker is neither a preference, a switch nor a probe of the network.
+func MayTestService(d spec.Desired, tracker spec.Track, script spec.CheckScript) bool {
+	return NeedsClassification(tracker, script) || testsService(d, tracker, script, Usual())
+}
+
+// testsService reports whether a tracker is known to test the program behind the VIPs. A ping tests the network.
+func testsService(d spec.Desired, tracker spec.Track, script spec.CheckScript, facts Facts) bool {
+	if NeedsClassification(tracker, script) {
+		return ChecksStateless(script)
+	}
+
+	isElsewhere := tracker.ProvesService == nil && probesOtherHost(d, script, facts)
+	return tracker.Proves(script) && script.Ping == nil && !isElsewhere
+}
+
+// probesOtherHost reports whether no probe of a script is sent to this director or to a VIP.
+func probesOtherHost(d spec.Desired, script spec.CheckScript, facts Facts) bool {
+	isOwn := func(a netip.Addr) bool { return slices.Contains(facts.Addresses, a) || d.SourceOf(a) != nil }
+	hosts := script.OtherHosts()
+	return hosts != nil && !slices.ContainsFunc(hosts, isOwn)
+}
+
+// NeedsClassification reports whether only proves_service can tell what the failure of a script means. A tracked file is usually a
+// switch, and passes.
+func NeedsClassification(tracker spec.Track, script spec.CheckScript) bool {
+	return tracker.IsUnclassified(script) && script.File == ""
+}
+
+var (
+	// statelessPrograms and statelessPorts identify proxies, web servers, DNS servers and the Kubernetes API.
+	statelessPrograms = []string{
+		"apache2", "caddy", "coredns", "dnsdist", "dnsmasq", "envoy", "haproxy", "httpd", "kube-apiserver", "named", "nginx",
+		"squid", "traefik", "unbound", "varnishd",
+	}
+	statelessPorts = []int{53, 80, 443, 6443}
+	// roleWords identify a page that reports the role of a database, whatever its port.
+	roleWords = []string{"leader", "master", "primary", "read-only", "read-write", "replica"}
+)
+
+// ChecksStateless reports whether a script is known to test a service that has no primary.
+func ChecksStateless(script spec.CheckScript) bool {
+	isStatelessPort := func(port *int) bool { return port != nil && slices.Contains(statelessPorts, *port) }
+	namesRole := func(path string) bool {
+		return slices.ContainsFunc(roleWords, func(word string) bool { return strings.Contains(strings.ToLower(path), word) })
+	}
+
+	switch {
+	case script.Unit != "":
+		return slices.Contains(statelessPrograms, strings.TrimSuffix(script.Unit, ".service"))
+	case script.Process != "":
+		return slices.Contains(statelessPrograms, script.Process[strings.LastIndex(script.Process, "/")+1:])
+	case script.PostgreSQL != nil || script.MySQL != nil || script.Redis != nil:
+		return false
+	case script.TCP != nil && !isStatelessPort(script.TCP.Port):
+		return false
+	case script.HTTP != nil:
+		return isStatelessPort(script.HTTP.Port) && !namesRole(script.HTTP.Path)
+	}
+	return script.TCP != nil || script.DNS != nil
+}

@@ -1,0 +1,60 @@
+// Package recommended derives the safe value of what a recommended object omits. Its functions are pure: they depend only on the
+// stored configuration and on Facts. An explicit value always wins. docs/decisions/defaults.md has the reasons.
+package recommended
+
+import (
+	"maps"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Facts is what the rules need to know about a director.
+type Facts struct {
+	// HasPartners means that it knows another director, which is then no keepalived.
+	HasPartners bool
+	// CanDrain means that it can forward and reset the connections of a former active director.
+	CanDrain bool
+	// ExpiresTemplates means that net.ipv4.vs.expire_quiescent_template is on.
+	ExpiresTemplates bool
+	// Addresses are its own, without the VIPs.
+	Addresses []netip.Addr
+}
+
+// Usual returns the facts of a director in a working pair, for a caller that knows none.
+func Usual() Facts { return Facts{HasPartners: true, CanDrain: true, ExpiresTemplates: true} }
+
+// Values has what is derived, by object. An object without any derived value has no entry.
+type Values struct {
+	Instances map[string]*spec.DerivedInstance
+	Services  map[string]*spec.DerivedService
+}
+
+// Derive returns the configuration that a director runs, and the values by which it differs from the stored one.
+func Derive(stored spec.Desired, facts Facts) (spec.Desired, Values) {
+	values := Values{Instances: instanceValues(stored, facts), Services: serviceValues(stored, facts)}
+	running := stored
+
+	if len(values.Instances) > 0 {
+		running.VRRPInstances = maps.Clone(stored.VRRPInstances)
+	}
+	for name, derived := range values.Instances {
+		running.VRRPInstances[name] = stored.VRRPInstances[name].With(derived)
+	}
+
+	if len(values.Services) > 0 {
+		running.VirtualServers = maps.Clone(stored.VirtualServers)
+	}
+	for name, derived := range values.Services {
+		running.VirtualServers[name] = stored.VirtualServers[name].With(derived)
+	}
+	return running, values
+}
+
+// sysctlsOf returns the zero value if none is configured.
+func sysctlsOf(d spec.Desired) spec.IPVSSysctls {
+	if d.IPVSSettings == nil || d.IPVSSettings.Sysctls == nil {
+		return spec.IPVSSysctls{}
+	}
+	return *d.IPVSSettings.Sysctls
+}

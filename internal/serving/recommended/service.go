@@ -1,0 +1,113 @@
+package recommended
+
+import (
+	"cmp"
+	"net/netip"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Scheduler is the default of a recommended virtual server, which the provider plans. Unlike wlc, it follows the weights even if
+// connections are short.
+const Scheduler = "wrr"
+
+func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService {
+	anycast := map[netip.Addr]bool{}
+	for _, v := range d.AnycastAddresses {
+		for _, address := range v.Addresses {
+			anycast[address] = true
+		}
+	}
+
+	all := map[string]*spec.DerivedService{}
+	for name, v := range d.VirtualServers {
+		if !v.Recommended {
+			continue
+		}
+
+		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
+		if derived := deriveService(&v, mayBeAnycast, facts); len(derived.Reasons) > 0 {
+			all[name] = &derived
+		}
+	}
+	return all
+}
+
+func deriveService(v *spec.VirtualServer, mayBeAnycast bool, facts Facts) spec.DerivedService {
+	derived := spec.DerivedService{Reasons: spec.Reasons{}}
+
+	probes := ProbesOf(v, netip.AddrPort{}, spec.RealServer{})
+	if probes.Unchecked {
+		derived.Probe = true
+		derived.Reasons["/health_check"] = "a server without a check would keep its share of the clients after it has failed"
+	}
+	if probes.VIP != (spec.VIPPath{}) {
+		derived.ProbeVIP = true
+		derived.Reasons["/health_check/require_vip"] = "a server that has lost the VIP would drop its share of the clients"
+	}
+
+	// With these, the operator has decided what happens when the servers fail.
+	hasPlan := v.FailOpen != nil || v.SorryServer != nil || len(v.Notify) > 0 || v.Quorum != spec.DefaultQuorum() || mayBeAnycast
+	if !hasPlan && (v.HealthCheck == nil || MayFailOpen(v, spec.RealServer{})) && !v.Fences(spec.RealServer{}) {
+		derived.FailOpen = true
+		derived.Reasons["/fail_open"] = "a health page that moves or is slow on all servers would stop the service"
+	}
+
+	if v.Persistence != nil && v.OnFailure == "" && v.CanQuiesce() && facts.ExpiresTemplates {
+		derived.OnFailure = spec.Quiesce
+		derived.Reasons["/on_failure"] = "expire_quiescent_template moves persistent clients, so open connections can finish"
+	}
+
+	if v.TranslatesToLoopback() {
+		derived.SorryMethod = spec.DirectRouting
+		derived.Reasons["/sorry_server/forwarding_method"] = "clients cannot reach a loopback address through nat"
+	}
+	return derived
+}
+
+// MayFailOpen reports whether the narrow fail-open may keep a server. A script's failure has an unknown meaning, and a role or a
+// fence must keep clients away.
+func MayFailOpen(v *spec.VirtualServer, server spec.RealServer) bool {
+	check := v.Resolve(server).HealthCheck
+	return check != nil && check.Script == nil && !check.SelectsRole() && !v.Fences(server)
+}
+
+// Probes are the derived probes of a real server. The zero value means that it has none.
+type Probes struct {
+	// VIP is the path of its clients. It is the zero value if the server does not have the VIP.
+	VIP spec.VIPPath
+	// Own is the same request to the server's own address. Neither completes a handshake, for which MySQL would block the director.
+	Own spec.VIPPath
+	// Unchecked means that the server has no health check, so that Own judges it too. Otherwise, Own is only a control for VIP.
+	Unchecked bool
+	// UDPPort gets an empty datagram, unless it is 0.
+	UDPPort uint16
+}
+
+// ProbesOf returns the derived probes of a real server.
+func ProbesOf(v *spec.VirtualServer, address netip.AddrPort, server spec.RealServer) Probes {
+	// A server's own check is used as it is written, and only_when_active asks for fewer probes.
+	check := v.HealthCheck
+	isDecided := server.HealthCheck != nil || check != nil && (check.RequireVIP != nil || check.OnlyWhenActive)
+	if !v.Recommended || isDecided || v.Fences(server) {
+		return Probes{}
+	}
+
+	p := Probes{Own: spec.VIPPath{VIP: address.Addr()}, Unchecked: check == nil}
+	if crossesFamilies := address.IsValid() && spec.FamilyOf(address.Addr()) != v.AddressFamily(); !crossesFamilies {
+		p.VIP = v.PathToVIP(server)
+	}
+
+	port := cmp.Or(address.Port(), uint16(v.Port))
+	switch {
+	case !p.Unchecked && p.VIP == spec.VIPPath{}:
+		return Probes{}
+	case !p.Unchecked:
+		p.Own.Port = p.VIP.Port
+	case v.Protocol == spec.TCP:
+		p.Own.Port = port
+	case v.Protocol == spec.UDP:
+		p.UDPPort = port
+	}
+	return p
+}

@@ -1,0 +1,180 @@
+package recommended
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// The names of the derived IPVS sysctls.
+const (
+	ExpireNodestConn        = "net.ipv4.vs.expire_nodest_conn"
+	ExpireQuiescentTemplate = "net.ipv4.vs.expire_quiescent_template"
+	ConnReuseMode           = "net.ipv4.vs.conn_reuse_mode"
+)
+
+// Survey is what the virtual servers of a director need from its sysctls, or rule out. Equal surveys derive the same IPVS sysctls.
+type Survey struct {
+	// recommended means that some virtual server is, and plain that some is not.
+	recommended, plain bool
+	anycast, maglev    bool
+	// removes means that a failed TCP server leaves the table without being fenced.
+	removes bool
+	// The rest concerns the servers of recommended virtual servers.
+	fences, direct, translates bool
+}
+
+// SurveyOf surveys a running configuration.
+func SurveyOf(d spec.Desired) (s Survey) {
+	for _, v := range d.VirtualServers {
+		s.recommended = s.recommended || v.Recommended
+		s.plain = s.plain || !v.Recommended
+	}
+	if !s.recommended {
+		return Survey{}
+	}
+
+	s.anycast = len(d.AnycastAddresses) > 0
+	for name, v := range d.VirtualServers {
+		s.maglev = s.maglev || v.Scheduler == "mh"
+		s.add(&v, spec.RealServer{})
+
+		for _, server := range d.RealServers[name] {
+			if hasOwnSettings := server.OnFailure != "" || server.DrainTimeout != nil || server.ForwardingMethod != ""; hasOwnSettings {
+				s.add(&v, server)
+			}
+		}
+	}
+	return s
+}
+
+func (s *Survey) add(v *spec.VirtualServer, server spec.RealServer) {
+	action, _ := v.FailureAction(server)
+	s.removes = s.removes || action == spec.Remove && v.Protocol != spec.UDP && !v.Fences(server)
+
+	if v.Recommended {
+		s.fences = s.fences || v.Fences(server)
+		s.direct = s.direct || server.Method(v) != spec.NAT
+		s.translates = s.translates || server.Method(v) == spec.NAT
+	}
+}
+
+// Fences reports whether a fence needs ExpireNodestConn, which then outranks other programs' services.
+func (s Survey) Fences() bool { return s.fences && !s.anycast }
+
+// IPVSSysctls returns the sysctls of IPVS that are derived or left out. Each applies to all services of the host.
+func (s Survey) IPVSSysctls() []spec.DerivedSysctl {
+	if !s.recommended {
+		return nil
+	}
+
+	var shared string
+	if s.plain {
+		shared = "a virtual server is not recommended"
+	}
+
+	nodest := spec.DerivedSysctl{
+		Name: ExpireNodestConn, Value: 1, LeftOut: shared, Reason: "clients that reuse their source port would stay on a failed server",
+	}
+	switch {
+	case s.Fences():
+		nodest.LeftOut, nodest.Reason = "", "a fence resets the clients of a failed server"
+	case s.anycast, s.maglev:
+		nodest.LeftOut = "with anycast or mh, it would end connections while the servers are reordered"
+	case s.removes:
+		nodest.LeftOut = "a failed TCP server is removed, so a short failure would end its idle connections"
+	}
+
+	all := []spec.DerivedSysctl{nodest, {
+		Name: ExpireQuiescentTemplate, Value: 1, LeftOut: shared, Reason: "persistent clients would keep returning to a drained server",
+	}}
+	if s.direct && !s.anycast {
+		all = append(all, spec.DerivedSysctl{
+			Name: ConnReuseMode, Value: 2, LeftOut: shared, Reason: "with dr and tunnel, IPVS does not see a server close a connection",
+		})
+	}
+	return all
+}
+
+// DerivesForwarding reports whether a director enables the forwarding that a virtual server's nat servers need. That of IPv6 is
+// host-wide, so it stays the operator's decision.
+func DerivesForwarding(d spec.Desired, v *spec.VirtualServer) bool {
+	explicit := sysctlsOf(d).IPForward
+	isRefused := explicit != nil && !*explicit
+	return v.Recommended && v.AddressFamily() == spec.IPv4 && !isRefused
+}
+
+// Toward returns the interfaces on which the responses of a server arrive, or will once the director is active.
+type Toward func(server netip.Addr) []string
+
+// InterfaceSysctls returns the sysctls that the IPv4 nat servers of some virtual servers need. Forwarding is enabled only on the
+// interfaces toward them, because ip_forward would also let clients reach them directly.
+func InterfaceSysctls(d spec.Desired, toward Toward) []spec.DerivedSysctl {
+	all := map[string]spec.DerivedSysctl{}
+	add := func(iface, setting string, value int, reason string) {
+		name := sysctl.IPv4Conf(iface, setting).String()
+		all[name] = spec.DerivedSysctl{Name: name, Value: value, Reason: reason}
+	}
+
+	for name, v := range d.VirtualServers {
+		if !v.Recommended || v.AddressFamily() != spec.IPv4 {
+			continue
+		}
+
+		interfaces := map[string]bool{}
+		for _, server := range NATServers(d, name) {
+			for _, iface := range toward(server) {
+				interfaces[iface] = true
+			}
+		}
+
+		// With source NAT, a server responds to the director's own address, which no redirect can change.
+		var clientSide []string
+		if len(interfaces) > 0 && v.SourceNAT == nil && v.Address.IsValid() {
+			clientSide = toward(v.Address)
+		}
+
+		for iface := range interfaces {
+			if DerivesForwarding(d, &v) {
+				add(iface, "forwarding", 1, "the responses of nat servers arrive on this interface")
+			}
+
+			// The kernel sends redirects if either of the two settings is on.
+			if slices.Contains(clientSide, iface) {
+				const reason = "ICMP redirects would make nat servers on the VIP's network bypass the director"
+				add(iface, "send_redirects", 0, reason)
+				add("all", "send_redirects", 0, reason)
+			}
+		}
+	}
+
+	byName := func(a, b spec.DerivedSysctl) int { return strings.Compare(a.Name, b.Name) }
+	return slices.SortedFunc(maps.Values(all), byName)
+}
+
+// NATServers returns the addresses of a virtual server's nat servers, including the sorry server and those that drain.
+func NATServers(d spec.Desired, name string) (all []netip.Addr) {
+	v := d.VirtualServers[name]
+	add := func(address netip.Addr, server spec.RealServer) {
+		if server.Method(&v) == spec.NAT {
+			all = append(all, address)
+		}
+	}
+
+	for address, server := range d.RealServers[name] {
+		add(address.Addr(), server)
+	}
+	for address, drain := range d.Drains[name] {
+		if drain.Server != nil {
+			add(address.Addr(), *drain.Server)
+		}
+	}
+	if s := v.SorryServer; s != nil {
+		add(s.Address, spec.RealServer{ForwardingMethod: s.ForwardingMethod})
+	}
+	return all
+}
