@@ -141,8 +141,8 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 	}
 }
 
-// wantOneTimeUpdates applies an update of each virtual server, and one of lvs_ipvs_settings if its state has former timeouts. The
-// directors then have the same specs and secrets, except that the virtual servers are recommended.
+// wantOneTimeUpdates applies an update of each VRRP instance and virtual server, and one of lvs_ipvs_settings if its state has
+// former timeouts. The directors then have the same specs and secrets, except for recommended and the default scheduler.
 func wantOneTimeUpdates(t *testing.T, w workspace, directors map[string]*testDirector, directory string) {
 	t.Helper()
 	specs := func() releasedObjects {
@@ -151,19 +151,26 @@ func wantOneTimeUpdates(t *testing.T, w workspace, directors map[string]*testDir
 			objects := d.objects()
 			objects.Ownerships = nil // the first release had none
 			objects.VirtualServers = maps.Clone(objects.VirtualServers)
+			objects.VRRPInstances = maps.Clone(objects.VRRPInstances)
 			all[name] = objects
 		}
 		return all
 	}
 
-	expected, services := specs(), map[string]bool{}
+	expected, updated := specs(), map[spec.Subject]bool{}
 	for _, objects := range expected {
+		for name := range objects.VRRPInstances {
+			updated[spec.KindVRRPInstance.Named(name)] = true
+		}
 		for name, v := range objects.VirtualServers {
-			v.Recommended, services[name] = true, true
-			objects.VirtualServers[name] = v
+			updated[spec.KindVirtualServer.Named(name)] = true
+			if v.Scheduler == "wlc" && !configures(t, directory, `"wlc"`) {
+				v.Scheduler = "wrr"
+				objects.VirtualServers[name] = v
+			}
 		}
 	}
-	updates := len(services)
+	updates := len(updated)
 	if slices.Contains(withFormerTimeouts, directory) {
 		updates++
 	}
@@ -179,16 +186,60 @@ func wantOneTimeUpdates(t *testing.T, w workspace, directors map[string]*testDir
 
 	output := w.must(t, "apply", "-auto-approve")
 	wantPhrases(t, output, fmt.Sprintf("0 added, %d changed, 0 destroyed", updates))
-	wantOnlyRecommendedPlanned(t, output, len(services))
+	wantOnlyRecommendedPlanned(t, output, len(updated))
 
-	got, errGot := encode(specs())
+	got, errGot := encode(withoutRecommended(t, specs()))
 	if err := errors.Join(err, errGot); err != nil || !bytes.Equal(want, got) {
 		t.Errorf("the directors have\n%s\nwant\n%s\n%v", got, want, err)
 	}
 }
 
-// wantOnlyRecommendedPlanned checks that an output turns recommended on for some virtual servers, and explains that once.
-func wantOnlyRecommendedPlanned(t *testing.T, output string, services int) {
+// configures reports whether a text is in the Terraform files of a directory.
+func configures(t *testing.T, directory, text string) bool {
+	t.Helper()
+	files, _ := filepath.Glob(filepath.Join(directory, "*.tf")) // the pattern is valid
+
+	return slices.ContainsFunc(files, func(file string) bool {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return strings.Contains(string(data), text)
+	})
+}
+
+// withoutRecommended checks that all objects are recommended, and returns them as they would be stored otherwise.
+func withoutRecommended(t *testing.T, all releasedObjects) releasedObjects {
+	t.Helper()
+	for director, objects := range all {
+		for name, v := range objects.VRRPInstances {
+			if !v.Recommended {
+				t.Errorf("instance %s on %s is not recommended", name, director)
+			}
+			v.Recommended = false
+			v.TrackScripts, v.TrackInterfaces = maps.Clone(v.TrackScripts), maps.Clone(v.TrackInterfaces)
+			v.TrackVirtualServers = maps.Clone(v.TrackVirtualServers)
+			v.FillDefaults()
+			objects.VRRPInstances[name] = v
+		}
+
+		for name, v := range objects.VirtualServers {
+			if !v.Recommended {
+				t.Errorf("virtual server %s on %s is not recommended", name, director)
+			}
+			v.Recommended = false
+			if v.HealthCheck != nil {
+				v.HealthCheck = new(*v.HealthCheck)
+			}
+			v.FillDefaults()
+			objects.VirtualServers[name] = v
+		}
+	}
+	return all
+}
+
+// wantOnlyRecommendedPlanned checks that an output turns recommended on for some objects, and explains that once.
+func wantOnlyRecommendedPlanned(t *testing.T, output string, objects int) {
 	t.Helper()
 	text := strings.Join(strings.Fields(output), " ")
 	updates, explanations := strings.Count(text, "~ recommended = false -> true"), strings.Count(text, explainsRecommended)
@@ -197,8 +248,8 @@ func wantOnlyRecommendedPlanned(t *testing.T, output string, services int) {
 	isCostOfUpdate := func(title string) bool { return title != "" && !strings.HasSuffix(title, " Is Down") }
 	isAlarming := slices.ContainsFunc(strings.Split(costsOf(output), "; "), isCostOfUpdate) || strings.Contains(text, placement.Drifted)
 
-	if updates != services || explanations != min(services, 1) || isAlarming {
-		t.Errorf("want %d plain updates with one explanation:\n%s", services, output)
+	if updates != objects || explanations != min(objects, 1) || isAlarming {
+		t.Errorf("want %d plain updates with one explanation:\n%s", objects, output)
 	}
 }
 

@@ -139,7 +139,7 @@ func TestDirectorRemovedFromTheProviderIsAWarning(t *testing.T) {
 	}
 }
 
-const explainsRecommended = "Virtual Servers Get the Recommended Settings"
+const explainsRecommended = "Resources Get the Recommended Settings"
 
 // bareServiceWith returns a virtual server with one more line.
 func bareServiceWith(line string) string {

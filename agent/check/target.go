@@ -180,10 +180,6 @@ func (t *target) count(r result) {
 		t.roleDoubt = roleDoubt{}
 	}
 
-	if !probe.IsTimeout(r.err) {
-		t.refuted = r.err != nil && !probe.MayMislead(r.err)
-	}
-
 	before := t.counter.health
 	if !t.repeatsFailure(r) {
 		t.counter = t.counter.after(healthAfter(r.err))
@@ -202,8 +198,9 @@ func (t *target) count(r result) {
 	if r.err != nil {
 		t.failures++
 		t.reason = t.failureReason(r)
+		t.refuted = !probe.MayMislead(r.err) && (t.refuted || !probe.IsTimeout(r.err))
 	} else if t.counter.health == spec.Healthy {
-		t.reason = ""
+		t.reason, t.refuted = "", false
 	}
 
 	if t.counter.health != before {

@@ -56,7 +56,7 @@ func (h *host) Server(ctx context.Context, c probe.ServerCheck) error {
 
 // probes returns the real probes on the simulated network, where Patroni listens on no other address.
 func (h *host) probes() probe.Network {
-	return probe.Network{Dial: h.dialServer, VIPs: vipProber{h}, Listeners: func(uint16) ([]netip.Addr, error) { return nil, nil }}
+	return probe.Network{Dial: h.dialServer, VIPs: h.VIPs(), Listeners: func(uint16) ([]netip.Addr, error) { return nil, nil }}
 }
 
 func (h *host) reaches(server netip.Addr) bool {
@@ -141,8 +141,16 @@ func pathTo(server, virtual netip.AddrPort, method spec.ForwardingMethod, tunnel
 // vipProber implements probe.VIPProber.
 type vipProber struct{ *host }
 
+func (h *host) VIPs() probe.VIPProber { return vipProber{h} }
+
+// Probe treats a server's own address like a VIP that it has.
 func (h vipProber) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) error {
-	err := h.reachServer(pathTo(netip.AddrPortFrom(server, v.Port), netip.AddrPortFrom(v.VIP, v.Port), spec.DirectRouting, v.Tunnel))
+	virtual := v.VIP
+	if virtual == server {
+		virtual = netip.AddrFrom4([4]byte{192, 0, 2, serverVIPs[0]})
+	}
+
+	err := h.reachServer(pathTo(netip.AddrPortFrom(server, v.Port), netip.AddrPortFrom(virtual, v.Port), spec.DirectRouting, v.Tunnel))
 	switch {
 	case isDropped(err) || !h.reaches(server):
 		<-ctx.Done()

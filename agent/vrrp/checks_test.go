@@ -410,3 +410,21 @@ func TestTransport_32_SendsAdvertsAsConfigured(t *testing.T) {
 		})
 	}
 }
+
+func TestRecommendedInstanceSendsTheChecksumThatItLastReceived(t *testing.T) {
+	t.Parallel()
+	for explicit, follows := range map[spec.ChecksumCompatibility]bool{"": true, spec.ChecksumRFC9568: false} {
+		r := wired("192.0.2.11", func(v *spec.VRRPInstance) { v.Recommended, v.ChecksumCompatibility = true, explicit })
+
+		for i, heard := range []packet.Checksum{packet.ChecksumPseudoHeader, packet.ChecksumMessage} {
+			group := packet.MulticastGroup(spec.IPv4)
+			r.receive(time.Duration(i+1)*time.Millisecond, packet.AppendDatagram(nil, addr("192.0.2.12"), group, 255, samplePacket(), heard))
+
+			d, _ := packet.ParseDatagram(r.router.encodeAdvert(nil, group, samplePacket()))
+			_, sent, _ := packet.Parse(d.Message, spec.VRRPv3, d.Source, d.Destination, false, nil)
+			if (sent == heard) != (follows || heard == packet.ChecksumMessage) {
+				t.Errorf("with %q, checksum %d is sent after %d", explicit, sent, heard)
+			}
+		}
+	}
+}

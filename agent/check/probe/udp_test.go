@@ -3,7 +3,11 @@ package probe
 import (
 	"net"
 	"net/netip"
+	"slices"
+	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -100,4 +104,37 @@ func TestSilenceFailsOnlyAfterTwoLateErrorsInARow(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
+}
+
+func TestPortsThatRefusedTakeTurnsAndStayFailedMeanwhile(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var retries Retries
+		var ports [4]LateErrors
+		var elsewhere LateErrors
+		for i := range ports {
+			ports[i].noteResult(syscall.ECONNREFUSED)
+		}
+		elsewhere.noteResult(syscall.ECONNREFUSED)
+
+		const rounds = 30
+		var sent [len(ports)]int
+		for range rounds {
+			for i := range ports {
+				if !ports[i].awaitsTurn(&retries, netip.MustParseAddr("192.0.2.21")) {
+					sent[i]++
+				} else if ports[i].standing() == nil {
+					t.Fatalf("port %d passes without a datagram", i)
+				}
+			}
+			if elsewhere.awaitsTurn(&retries, netip.MustParseAddr("192.0.2.22")) {
+				t.Fatal("another host has to wait")
+			}
+			time.Sleep(2 * time.Second)
+		}
+
+		if total := sent[0] + sent[1] + sent[2] + sent[3]; total > rounds*2*2/3+1 || slices.Min(sent[:]) < rounds/5 {
+			t.Errorf("the ports send %v datagrams in a minute", sent)
+		}
+	})
 }

@@ -51,7 +51,10 @@ func dirtyObject(kind spec.Kind, key string) dirty {
 		return dirty{services: names{serviceOf(key): true}}
 	case spec.KindVRRPInstance:
 		return dirty{instances: names{key: true}}
-	case spec.KindCreation, spec.KindOwnership, spec.KindPlanNote, spec.KindMissedChange:
+	case spec.KindOwnership:
+		// It names the members of an instance, on which derived values depend.
+		return dirty{facts: strings.HasPrefix(key, string(spec.KindVRRPInstance))}
+	case spec.KindCreation, spec.KindPlanNote, spec.KindMissedChange:
 		return dirty{}
 	}
 	return dirty{all: true}

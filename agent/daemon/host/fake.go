@@ -105,6 +105,7 @@ func (noNetwork) Handshakes(context.Context, netip.AddrPort, int, map[netip.Addr
 // Simulation is a simulated host, from one boot to its shutdown. It has no netfilter.
 type Simulation interface {
 	check.Prober
+	VIPs() probe.VIPProber
 	hook.Notifier
 	Network
 	neighbor.Network
@@ -150,7 +151,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.Forwards = true
 	h.Adverts = sim.Adverts()
 	h.NewSpeaker = sim.Speaker
-	h.Prober = sim
+	h.Prober, h.VIPs = sim, sim.VIPs()
 	h.Jitter = sim.Jitter
 	h.Notifier = sim
 	h.HasActivePeer = sim.HasActivePeer

@@ -27,6 +27,8 @@ type group struct {
 	isLocal bool
 	// balances means that a virtual server is on the VIPs.
 	balances bool
+	// hasPartner means that another agent is a member. During a migration, a known director still leaves its part to keepalived.
+	hasPartner bool
 }
 
 func instanceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedInstance {
@@ -40,6 +42,9 @@ func instanceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedInstanc
 		}
 		hasPorts := g.some(func(v spec.VRRPInstance) bool { return len(v.ServicePorts) > 0 })
 		g.isLocal = g.service.Tracked || g.service.Undecided || hasPorts
+
+		isOnlyHere := func(name string) bool { return d.Ownerships.Get(spec.KindVRRPInstance, name).HasOneDirector() }
+		g.hasPartner = facts.HasPartners && !slices.ContainsFunc(names, isOnlyHere)
 
 		for i, v := range g.members {
 			if derived := g.derive(v); len(derived.Reasons) > 0 {
@@ -151,7 +156,7 @@ func (g group) drainTimeout() (_ *spec.Duration, reason string) {
 	isDecided := g.some(func(v spec.VRRPInstance) bool { return v.DrainTimeout != nil })
 
 	switch {
-	case isDecided, !g.isLocal, g.balances, !g.facts.HasPartners, !g.facts.CanDrain:
+	case isDecided, !g.isLocal, g.balances, !g.hasPartner, !g.facts.CanDrain:
 		return nil, ""
 	case g.service.IsStateless():
 		return new(statelessDrain), "the connections to a stateless service can finish on the former active director"
@@ -179,7 +184,7 @@ func (g group) mayHoldAsLastResort() bool {
 	needsFault := func(v spec.VRRPInstance) bool {
 		return isOwner(v) || !v.Preempt || v.PreemptDelay > 0 || runsProgramInFault(v)
 	}
-	return g.service.IsStateless() && g.facts.HasPartners && !g.some(needsFault)
+	return g.service.IsStateless() && g.hasPartner && !g.some(needsFault)
 }
 
 // runsProgramInFault reports whether a hook may rely on the fault, for example to restart the service.

@@ -11,7 +11,7 @@ import (
 
 // Facts is what the rules need to know about a director.
 type Facts struct {
-	// HasPartners means that it knows another director, which is then no keepalived.
+	// HasPartners means that it knows another director.
 	HasPartners bool
 	// CanDrain means that it can forward and reset the connections of a former active director.
 	CanDrain bool

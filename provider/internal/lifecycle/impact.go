@@ -11,7 +11,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
@@ -26,27 +25,6 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 	}
 
 	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces))...)
-}
-
-// review reports what Kind.Review finds. An apply plans its changes again, and does not repeat that.
-func (r *clusterResource[Spec, State, M]) review(ctx context.Context, req resource.ModifyPlanRequest,
-	resp *resource.ModifyPlanResponse, p *planning[M],
-) {
-	if r.kind.Review == nil || r.cluster.HasWritten() || p.repeated || !specKnown(resp.Plan) {
-		return
-	}
-
-	warnings, mistakes := r.kind.Review(r.impact, r.changeOf(ctx, req, resp, p.prior, p.plan, p.replaces))
-	if r.acceptsOutages() {
-		warnings, mistakes = append(warnings, mistakes...), nil
-	}
-
-	for _, e := range r.kind.render(p.plan, warnings) {
-		resp.Diagnostics.AddAttributeWarning(attribute.Path(req.Config.Schema.Type(), e.Pointer), r.kind.Title+mayBeUnintended, e.Detail)
-	}
-	for _, e := range r.kind.render(p.plan, mistakes) {
-		resp.Diagnostics.AddAttributeError(attribute.Path(req.Config.Schema.Type(), e.Pointer), r.unableTo("Plan"), e.Detail)
-	}
 }
 
 // warnAfterUpdate stops at the first director with a warning. One that still stages the change does not show its effect.

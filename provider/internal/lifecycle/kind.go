@@ -43,8 +43,8 @@ type Kind[Spec, State any] struct {
 	// Warnings returns what a user should know about an object on a director although no plan can repair it. It is nil
 	// for kinds without warnings.
 	Warnings func(s *spec.Snapshot, key string) spec.Warnings
-	// Review judges a planned object together with those that it refers to. Its mistakes fail the plan, unless meant lists them.
-	Review func(*impact.Plan, impact.Change[Spec]) (warnings, mistakes spec.Warnings)
+	// Review judges a planned object together with those that it refers to.
+	Review func(*impact.Plan, impact.Change[Spec]) Findings
 	// Suppressible lists the warnings that meant can suppress. It is nil for kinds without that attribute.
 	Suppressible Suppressible
 	// Failure returns why an object fails on a director, or "", and what follows if it fails on all of them. It is nil

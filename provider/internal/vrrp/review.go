@@ -8,30 +8,31 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
 func derivesYield(v spec.VRRPInstance) bool { return v.Recommended && v.YieldOn == nil }
 
 // review finds the instances whose VIPs would stay on a director that cannot serve, despite what the directors derive.
-func review(p *impact.Plan, c change) (warnings, mistakes spec.Warnings) {
+func review(p *impact.Plan, c change) (found lifecycle.Findings) {
 	if len(c.After) < 2 {
-		return nil, nil
+		return found
 	}
 
 	director := slices.Min(slices.Collect(maps.Keys(c.After)))
 	d, isKnown := plannedOn(p, c, director)
 	if !isKnown {
-		return nil, nil
+		return found
 	}
 	v := d.VRRPInstances[c.Key]
 
 	// Terraform plans virtual servers after their instance, and they need no tracker. Only service_ports rules them out.
 	_, exists := c.Before[director]
 	if exists && p.IsRefreshed() || len(v.ServicePorts) > 0 && v.SyncGroup == "" {
-		warnings = serving.Untracked(d, c.Key)
+		found.Gaps = serving.Untracked(d, c.Key)
 	}
 	if !derivesYield(v) {
-		return warnings, nil
+		return found
 	}
 
 	var priorities []int
@@ -43,9 +44,11 @@ func review(p *impact.Plan, c change) (warnings, mistakes spec.Warnings) {
 
 	// A preference may be meant to move nothing, and another member of a sync group may move the VIPs.
 	if v.SyncGroup != "" || !ignoresService(d, c.Key, priorities) {
-		return append(warnings, idle...), nil
+		found.Doubts = idle
+	} else {
+		found.Mistakes = idle
 	}
-	return warnings, idle
+	return found
 }
 
 // plannedOn returns a director's state with the planned instance and its check scripts.

@@ -25,6 +25,7 @@ func serviceEdits(all scope) {
 	s.wrong(`quorum.weight=200`, given(sorry))
 	s.each(Slip, `quorum.weight=100`)
 	s.right(`fail_open={}; fail_open.below_percent=50`)
+	s.right(`fail_open.enabled=false`)
 	for _, fallback := range []scope{
 		s.and(tagged("sorry-server"), given(sorry)),
 		s.and(tagged("fail-open"), given(`fail_open={}`)),

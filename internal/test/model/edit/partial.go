@@ -37,6 +37,7 @@ var partialFailures = focus{
 
 // yieldEdits declares the edits of yield_on, also with weights that would not move the VIP.
 func yieldEdits(s scope) {
+	s.right(`recommended=false; recommended=true`)
 	s.right(`yield_on=["network"]`)
 	s.right(`yield_on=["superseded"]`, on(Database, DatabaseTrio))
 	s.wrong(`yield_on=["proxy"]`)

@@ -91,6 +91,7 @@ func (c Config) validCheck(server string) bool {
 		path := c.get(check + ".http.path")
 		if !implies(path == "/blue" || path == "/green", path == c.colorPath(server)) ||
 			c.has(check+".script") && c.has(script+".process") ||
+			c.has(service+".fail_open.enabled") && c.has(service+".fail_open.below_percent") ||
 			c.has(service+".fail_open") && slices.ContainsFunc(c.children(check), func(probe string) bool { return c.has(check + "." + probe + ".role") }) ||
 			(c.has(service+".firewall_mark") || c.has(service+".additional_ports")) && (c.has(check+".only_when_active") || c.has(check+".http") && !c.has(check+".http.port")) {
 			return false

@@ -1,0 +1,201 @@
+package recommended_test
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
+)
+
+const on = `"recommended":true`
+
+// tracking returns a recommended instance that tracks one script.
+func tracking(script, tracker string, options ...string) spec.Desired {
+	return st.With(spec.Desired{},
+		spec.Change{Kind: spec.KindCheckScript, Key: "it", Value: st.Decode[spec.CheckScript](script)},
+		st.Instance("vi", 100, append([]string{on, `"track_scripts":{"it":{` + tracker + `}}`}, options...)...))
+}
+
+func describeInstance(d spec.Desired, facts recommended.Facts) string {
+	running, _ := recommended.Derive(d, facts)
+	v := running.VRRPInstances["vi"]
+
+	drain := "none"
+	if v.DrainTimeout != nil {
+		drain = v.DrainTimeout.Std().String()
+	}
+	tracker := v.TrackScripts["it"]
+	return fmt.Sprint(v.YieldOn, " ", drain, " ", tracker.Weight, " ", tracker.Proves(d.CheckScripts["it"]))
+}
+
+func TestInstance(t *testing.T) {
+	t.Parallel()
+	const proxy, remote = `"http":{"port":80}`, `"tcp":{"address":"192.0.2.7","port":80}`
+	const yields = "[network service] 5m0s "
+	bare := func(options ...string) spec.Desired {
+		return st.With(spec.Desired{}, st.Instance("vi", 100, append(options, on)...))
+	}
+
+	for name, tt := range map[string]struct {
+		desired spec.Desired
+		// want has yield_on, drain_timeout, and the tracker's weight and proves_service.
+		want string
+	}{
+		"a proxy":             {tracking(proxy, ""), yields + "-253 true"},
+		"its process":         {tracking(`"process":"haproxy"`, `"weight":2`), yields + "2 true"},
+		"an explicit fault":   {tracking(proxy, `"weight":0`), yields + "0 true"},
+		"no preemption":       {tracking(proxy, "", `"preempt":false`), yields + "0 true"},
+		"a delay":             {tracking(proxy, "", `"preempt_delay":"5s"`), yields + "0 true"},
+		"a hook for faults":   {tracking(proxy, "", `"notify":{"fix":{"command":["/bin/fix"]}}`), yields + "0 true"},
+		"an owner":            {tracking(proxy, "", `"priority":255`), "[] 5m0s 0 true"},
+		"explicit values":     {tracking(proxy, `"weight":0`, `"yield_on":[]`, `"drain_timeout":"0s"`), "[] 0s 0 true"},
+		"not recommended":     {tracking(proxy, "", `"recommended":false`), "[] none 0 true"},
+		"a database's port":   {tracking(`"tcp":{"port":5432}`, ""), "[] 0s 0 true"},
+		"Patroni's page":      {tracking(`"http":{"port":8008,"path":"/primary"}`, ""), "[] 0s 0 true"},
+		"the same on port 80": {tracking(`"http":{"port":80,"path":"/primary"}`, ""), "[] 0s 0 true"},
+		"a page and a port":   {tracking(proxy+`,"tcp":{"port":3306}`, ""), "[] 0s 0 true"},
+		"a primary":           {tracking(`"redis":{"port":6379,"role":"primary"}`, ""), "[network service superseded] 0s 0 true"},
+		"a command":           {tracking(`"command":["/bin/check"]`, ""), "[] 0s 0 false"},
+		"a preference":        {tracking(remote, `"weight":-30`), "[] none -30 false"},
+		"a required host":     {tracking(remote, ""), "[] none 0 true"},
+		"a probe of the VIP":  {tracking(`"tcp":{"address":"192.0.2.100","port":80}`, `"weight":-30`), yields + "-30 true"},
+		"no check":            {bare(), "[] none 0 false"},
+		"a lone sync group":   {bare(`"sync_group":"both"`), "[] none 0 false"},
+		"only a port":         {bare(`"service_ports":["3306"]`), "[] 0s 0 false"},
+		"a gateway":           {bare(`"excluded_addresses":[{"address":"10.0.0.1/24","interface":"eth1"}]`), "[network] none 0 false"},
+		"only balanced":       {st.With(bare(), st.Web()), "[network] none 0 false"},
+		"another VIP is":      {st.With(bare(), st.Web(`"address":"192.0.2.101"`)), "[] none 0 false"},
+		"a proxy and IPVS":    {st.With(tracking(proxy, ""), st.Web()), "[network service] none -253 true"},
+		"a database and IPVS": {st.With(tracking(`"tcp":{"port":5432}`, ""), st.Web()), "[] none 0 true"},
+	} {
+		stored := spec.ETag(tt.desired.VRRPInstances)
+		if got := describeInstance(tt.desired, recommended.Usual()); got != tt.want {
+			t.Errorf("%s: %s, want %s", name, got, tt.want)
+		}
+		if spec.ETag(tt.desired.VRRPInstances) != stored {
+			t.Errorf("%s: the stored instance has changed", name)
+		}
+	}
+
+	if got, want := describeInstance(tracking(proxy, ""), recommended.Facts{CanDrain: true}), "[network service] none 0 true"; got != want {
+		t.Errorf("beside keepalived: %s, want %s", got, want)
+	}
+	migrating := st.With(tracking(proxy, ""), st.Owned(spec.KindVRRPInstance, "vi", spec.Ownership{Owner: "a", Directors: "d2"}))
+	if got, want := describeInstance(migrating, recommended.Usual()), "[network service] none 0 true"; got != want {
+		t.Errorf("as the only member: %s, want %s", got, want)
+	}
+	own := recommended.Facts{Addresses: []netip.Addr{st.VIP(7)}}
+	if got, want := describeInstance(tracking(remote, `"weight":-30`), own), "[network service] none -30 true"; got != want {
+		t.Errorf("with the director's own address: %s, want %s", got, want)
+	}
+}
+
+func TestService(t *testing.T) {
+	t.Parallel()
+	const nat, persistent = `"forwarding_method":"nat"`, `"persistence":{}`
+	web := func(options ...string) spec.Desired { return st.State(st.Web(append([]string{on}, options...)...)) }
+	unchecked := st.Service(on)
+	unchecked.HealthCheck = nil
+
+	for name, tt := range map[string]struct {
+		desired spec.Desired
+		want    string
+	}{
+		"checked":         {web(), "open vip; nodest template reuse"},
+		"unchecked":       {st.State(spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: unchecked}), "open probe vip; nodest template reuse"},
+		"nat":             {web(nat), "open; nodest template"},
+		"explicit values": {web(`"health_check":{"tcp":{},"require_vip":false}`, `"fail_open":{"disabled":true}`), "; nodest template reuse"},
+		"a script":        {web(nat, `"health_check":{"script":{"name":"it"}}`), "; nodest template"},
+		"a role":          {web(nat, `"health_check":{"redis":{"role":"primary"}}`), "; nodest template"},
+		"a quorum":        {web(nat, `"quorum":{"weight":2}`), "; nodest template"},
+		"a hook":          {web(nat, `"notify":{"page":{"command":["/bin/page"]}}`), "; nodest template"},
+		"a fence":         {web(`"on_failure":"remove"`, `"drain_timeout":"0s"`, `"scheduler":"mh"`), "; nodest template reuse"},
+		"remove":          {web(nat, `"on_failure":"remove"`), "open; template"},
+		"a server's":      {st.With(web(nat), st.Server(1, `"on_failure":"remove"`)), "open; template"},
+		"UDP":             {web(nat, `"protocol":"udp"`), "open; nodest template"},
+		"mh":              {web(nat, `"scheduler":"mh"`, `"scheduler_flags":["mh-fallback"]`), "open; template"},
+		"anycast":         {st.With(web(), st.Anycast("any", 100)), "vip; template"},
+		"persistence":     {web(nat, persistent), "open quiesce; nodest template"},
+		"with sh":         {web(nat, persistent, `"scheduler":"sh"`), "open; template"},
+		"a local sorry":   {web(nat, `"sorry_server":{"address":"127.0.0.1","port":80}`), "dr; nodest template"},
+		"a plain neighbor": {st.With(web(nat), spec.Change{Kind: spec.KindVirtualServer, Key: "other", Value: st.Service(`"port":81`)}),
+			"open;"},
+		"not recommended": {st.State(), ";"},
+	} {
+		running, values := recommended.Derive(tt.desired, recommended.Usual())
+		v, derived := running.VirtualServers["web"], values.Services["web"]
+		if derived == nil {
+			derived = &spec.DerivedService{}
+		}
+
+		var words []string
+		add := func(word string, applies bool) {
+			if applies {
+				words = append(words, word)
+			}
+		}
+		add("open", v.FailOpen.IsNarrow())
+		add("probe", derived.Probe)
+		add("vip", derived.ProbeVIP)
+		add("quiesce", v.OnFailure == spec.Quiesce)
+		add("dr", v.SorryServer != nil && v.SorryServer.ForwardingMethod == spec.DirectRouting)
+
+		got := strings.Join(words, " ") + ";"
+		short := map[string]string{recommended.ExpireNodestConn: "nodest", recommended.ExpireQuiescentTemplate: "template", recommended.ConnReuseMode: "reuse"}
+		for _, s := range recommended.SurveyOf(running).IPVSSysctls() {
+			if s.LeftOut == "" {
+				got += " " + short[s.Name]
+			}
+		}
+		if got != tt.want {
+			t.Errorf("%s: %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+func TestPersistenceQuiescesOnlyWhileTemplatesExpire(t *testing.T) {
+	t.Parallel()
+	running, _ := recommended.Derive(st.State(st.Web(on, `"persistence":{}`)), recommended.Facts{})
+
+	v := running.VirtualServers["web"]
+	if action, _ := v.FailureAction(spec.RealServer{}); action != spec.Remove {
+		t.Errorf("a failed server gets %s", action)
+	}
+}
+
+func TestInterfaceSysctls(t *testing.T) {
+	t.Parallel()
+	const nat = `"forwarding_method":"nat"`
+	twoArmed := func(a netip.Addr) []string {
+		return []string{map[bool]string{true: "eth0", false: "eth1.5"}[a == st.VIP(100)]}
+	}
+	oneArmed := func(netip.Addr) []string { return []string{"eth0"} }
+	noForwarding := spec.Change{
+		Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: st.Decode[spec.IPVSSettings](`"sysctls":{"ip_forward":false}`),
+	}
+
+	for name, tt := range map[string]struct {
+		desired spec.Desired
+		toward  recommended.Toward
+		want    string
+	}{
+		"two-armed":  {st.State(st.Web(on, nat)), twoArmed, "[eth1/5.forwarding=1]"},
+		"one-armed":  {st.State(st.Web(on, nat)), oneArmed, "[all.send_redirects=0 eth0.forwarding=1 eth0.send_redirects=0]"},
+		"source NAT": {st.State(st.Web(on, nat, `"source_nat":{}`)), oneArmed, "[eth0.forwarding=1]"},
+		"dr":         {st.State(st.Web(on)), oneArmed, "[]"},
+		"plain":      {st.State(st.Web(nat)), oneArmed, "[]"},
+		"refused":    {st.State(st.Web(on, nat), noForwarding), twoArmed, "[]"},
+	} {
+		var got []string
+		for _, s := range recommended.InterfaceSysctls(tt.desired, tt.toward) {
+			got = append(got, fmt.Sprintf("%s=%d", strings.TrimPrefix(s.Name, "net.ipv4.conf."), s.Value))
+		}
+		if fmt.Sprint(got) != tt.want {
+			t.Errorf("%s: %v, want %s", name, got, tt.want)
+		}
+	}
+}
