@@ -99,6 +99,8 @@ func expect(inputs []Input, texts [][]byte, include func(string) ([]byte, error)
 		return nil, err
 	}
 
+	c.keepMeaning()
+
 	x := &Expected{c: c, of: c.directors[0], file: inputs[0].File}
 	for _, r := range c.routers {
 		for _, m := range r.members {

@@ -182,7 +182,8 @@ func (x *Expected) compareAdvert(v expectedInstance, a Advert) {
 		x.todo(v.at.find("authentication"), "%s %s, %s %s: routers drop adverts with another one, and both are active",
 			who, describePassword(a.Password, v.AuthPass), and, describePassword(v.AuthPass, ""))
 	}
-	if a.Version == spec.VRRPv3 && a.Source.Is4() && a.PseudoHeader != (v.ChecksumCompatibility == spec.ChecksumRFC5798) {
+	hasFixedChecksum := a.Version == spec.VRRPv3 && a.Source.Is4() && !v.FollowsChecksum()
+	if hasFixedChecksum && a.PseudoHeader != (v.ChecksumCompatibility == spec.ChecksumRFC5798) {
 		x.todo(v.at.find("v3_checksum_as_v2"), "%s a different checksum than checksum_compatibility = %q selects: keepalived drops adverts with the other checksum", who, v.ChecksumCompatibility)
 	}
 

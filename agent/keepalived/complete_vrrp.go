@@ -276,10 +276,6 @@ func (v *instance) completeVersion(g *globals) {
 		return
 	}
 	v.ChecksumCompatibility = cmp.Or(v.ChecksumCompatibility, g.checksum)
-	if v.ChecksumCompatibility == spec.ChecksumRFC9568 {
-		v.todo(v.at, "a keepalived before 2.2.8 ignores v3_checksum_as_v2, drops adverts with this checksum, and both are active: "+
-			`set checksum_compatibility = "rfc5798" until no such keepalived is left`)
-	}
 }
 
 // completeInterval rounds the advertisement interval to what an advert of the version can carry.

@@ -24,9 +24,8 @@ type configuration struct {
 	files    []string // that check scripts track
 	// scriptLabels has the resource name of each script.
 	scriptLabels map[string]string
-	// recommends is set if the recommended settings are added. recommended has those of lvs_ipvs_settings.
-	recommends  bool
-	recommended object
+	// recommends is set if the recommended settings are added.
+	recommends bool
 }
 
 func newConfiguration(directors []*director) *configuration {
@@ -191,7 +190,7 @@ func (c *configuration) result() *Result {
 	w := &writer{defaults: newDefaults(), c: c, dir: commonDir(c.directors)}
 	w.write()
 	result := &Result{Main: w.main(), Variables: w.variables(), Programs: programsFile(c.granted, c.files), Remarks: w.all.sorted()}
-	result.Directors = c.directorNames()
+	result.Directors, result.Gains = c.directorNames(), c.gains()
 	return result
 }
 

@@ -29,6 +29,8 @@ type Result struct {
 	// Programs contains the blocks to add to each agent.hcl, or "" if none are needed. Only it may contain passwords.
 	Programs string   `json:"programs.hcl,omitempty"`
 	Remarks  []Remark `json:"remarks"`
+	// Gains lists, in English, the protection that the defaults add to keepalived's behavior.
+	Gains string `json:"gains,omitempty"`
 }
 
 // Looks reports whether any remark needs review before the configuration is used.
@@ -46,7 +48,8 @@ func Convert(inputs []Input) (*Result, error) {
 	return convert(inputs, texts, readFile)
 }
 
-// ConvertRecommended is Convert with the settings that the VIPs need for the guarantee, or a TODO for those that need a decision.
+// ConvertRecommended is Convert with the defaults in place of keepalived's behavior. It adds the other settings that the VIPs need
+// for the guarantee, or a TODO for those that need a decision.
 func ConvertRecommended(inputs []Input) (*Result, error) {
 	texts, err := readFiles(inputs)
 	if err != nil {
@@ -104,6 +107,7 @@ func convert(inputs []Input, texts [][]byte, include func(string) ([]byte, error
 	if include != nil {
 		c.readScripts()
 	}
+	c.keepMeaning()
 	return c.result(), nil
 }
 

@@ -197,8 +197,8 @@ func TestDirectorsAndObjectsAreDistinguished(t *testing.T) {
 			want:  `follow += lvs_vrrp_instance.a.name`,
 		},
 		"checksum by default":     {texts: []string{instanceOf("a", 1, "version 3")}, want: `checksum_compatibility += "rfc5798"`},
-		"checksum of an instance": {texts: []string{instanceOf("a", 1, "version 3\nv3_checksum_as_v2")}, want: `keepalived before 2.2.8`, not: `\n  checksum_compatibility`},
-		"checksum of all":         {texts: []string{"global_defs {\n v3_checksum_as_v2\n}\n" + instanceOf("a", 1, "version 3")}, want: `keepalived before 2.2.8`, not: `\n  checksum_compatibility`},
+		"checksum of an instance": {texts: []string{instanceOf("a", 1, "version 3\nv3_checksum_as_v2")}, not: `checksum_compatibility|TODO`},
+		"checksum of all":         {texts: []string{"global_defs {\n v3_checksum_as_v2\n}\n" + instanceOf("a", 1, "version 3")}, not: `checksum_compatibility|TODO`},
 		"checksum of all but one": {texts: []string{"global_defs {\n v3_checksum_as_v2\n}\n" + instanceOf("a", 1, "version 3\nv3_checksum_as_v2 off")}, want: `checksum_compatibility += "rfc5798"`},
 		"passwords of numbers":    {texts: []string{instanceOf("1", 1, password("x")) + instanceOf("2", 2, password("y"))}, want: `var._1_auth_pass(?s:.*)var._2_auth_pass`},
 		"sources on two interfaces": {

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -130,10 +131,14 @@ func readValue(d *jsontext.Decoder) any {
 type defaults map[string]object
 
 func newDefaults() defaults {
+	instance, service := spec.DefaultVRRPInstance(), spec.DefaultVirtualServer()
+	instance.Recommended, instance.ChecksumCompatibility = true, ""
+	service.Recommended, service.Scheduler = true, recommended.Scheduler
+
 	tls := fieldsOf(spec.DefaultTLSCheck())
 	return defaults{
-		"lvs_vrrp_instance":   fieldsOf(spec.DefaultVRRPInstance()),
-		"lvs_virtual_server":  fieldsOf(spec.DefaultVirtualServer()),
+		"lvs_vrrp_instance":   fieldsOf(instance),
+		"lvs_virtual_server":  fieldsOf(service),
 		"lvs_real_server":     fieldsOf(spec.DefaultRealServer()),
 		"health_check":        fieldsOf(spec.DefaultHealthCheck()),
 		"http":                fieldsOf(spec.DefaultHTTPCheck()),
@@ -148,8 +153,6 @@ func newDefaults() defaults {
 		"connection_sync":     fieldsOf(spec.DefaultConnectionSync()),
 		"notify":              fieldsOf(spec.DefaultHook()),
 		"additional_requests": fieldsOf(spec.AdditionalRequest{HTTPRequest: spec.DefaultHTTPRequest()}),
-		"track_scripts":       fieldsOf(spec.Track{}),
-		"track_interfaces":    fieldsOf(spec.Track{}),
 		"virtual_routes":      {{"metric", numeral("0")}, {"table", numeral("0")}},
 	}
 }

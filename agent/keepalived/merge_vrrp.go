@@ -40,6 +40,13 @@ func (r *router) directorNames() (names []string) {
 	return names
 }
 
+func (r *router) priorities() (all []int) {
+	for _, m := range r.members {
+		all = append(all, m.Priority)
+	}
+	return all
+}
+
 // routers matches the instances of all directors.
 func routers(directors []*director) []*router {
 	var all []*router
@@ -252,11 +259,7 @@ func (r *router) checkPriorities() {
 		return
 	}
 
-	var priorities []int
-	for _, m := range r.members {
-		priorities = append(priorities, m.Priority)
-	}
-	if small, found := serving.FindSmallWeights(r.VRRPInstance, priorities); found {
+	if small, found := serving.FindSmallWeights(r.VRRPInstance, r.priorities()); found {
 		r.todo(first.at, "as in keepalived, %s: %s", small.Problem(), small.Fix())
 	}
 }

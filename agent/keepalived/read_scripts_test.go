@@ -66,18 +66,17 @@ func TestScriptsAreReadAndOnlyCostlyLinesDiffer(t *testing.T) {
 
 func TestRecommendationWaitsIfAHookStartsTheService(t *testing.T) {
 	t.Parallel()
-	for hook, wantSet := range map[string]bool{
-		"systemctl start nginx": false, "systemctl start openresty": false, "docker start lb": false, "systemctl start cron": true,
+	for hook, waits := range map[string]bool{
+		"systemctl start nginx": true, "systemctl start openresty": true, "docker start lb": true, "systemctl start cron": false,
 	} {
 		result, err := ConvertRecommended(withScript(t, trackingScript(`"pgrep -x nginx"`, "notify_master /etc/keepalived/s.sh"), hook))
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		for _, attribute := range []string{"yield_on", "drain_timeout"} {
-			if isSet := strings.Contains(result.Main, "\n  "+attribute); isSet != wantSet || !strings.Contains(result.Main, attribute) {
-				t.Errorf("%s: %s is set: %t\n%s", hook, attribute, isSet, result.Main)
-			}
+		text := textOf(result)
+		if strings.Contains(text, "yield_on = []") != waits || strings.Contains(text, "remove yield_on") != waits {
+			t.Errorf("%s: want yield_on to wait: %t\n%s", hook, waits, result.Main)
 		}
 		if !strings.Contains(textOf(result), "tcp = { port = PORT }") {
 			t.Errorf("no built-in check is recommended:\n%s", result.Main)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -18,26 +19,57 @@ variable "migrating" {
 }
 `
 
-// recommend adds the settings that the VIPs lack for the guarantee, and a TODO for each one that needs a decision.
+// recommend leaves to the defaults what keepMeaning would specify. It adds the settings that the VIPs still lack for the guarantee,
+// and a TODO for each one that needs a decision.
 func (c *configuration) recommend() {
 	c.recommends = true
-	desired := c.desired()
+	c.recommendRouters()
+	for _, b := range c.services {
+		b.recommend()
+	}
 
+	desired := c.desired()
+	running, _ := recommended.Derive(desired, recommended.Usual())
+	var waiting []*router
 	for _, r := range c.routers {
 		for _, need := range serving.Unmet(desired, r.name) {
-			c.meet(r, c.withScripts(r, need, desired))
+			r.meet(c.withScripts(r, need, desired))
+		}
+
+		if running.VRRPInstances[r.name].YieldOn != nil && c.hookStartsService(r, desired) {
+			r.todo(r.at, "the VIPs can stay on a director that has lost its service or its router: remove yield_on and any weight = 0, %s",
+				onceServiceRunsEverywhere)
+			waiting = append(waiting, r)
 		}
 	}
 
-	// The wrong kind of health check would take every server out of service, so none is added.
-	for _, b := range c.services {
-		servers := map[string]spec.RealServer{}
-		for _, s := range b.servers {
-			servers[s.key().String()] = s.RealServer
-		}
-		for _, w := range serving.UncheckedServers(b.VirtualServer, servers) {
-			b.todo(b.at, "%s", w)
-		}
+	c.keepRouters(waiting)
+	c.excuseIdleWeights()
+}
+
+// recommend omits the values of a service that only repeat keepalived's defaults.
+func (b *mergedService) recommend() {
+	b.recommendUnless(b.sorryServerConflict())
+	if !b.Recommended {
+		return
+	}
+
+	line := b.at.find("lvs_sched", "lb_algo")
+	if conflict := b.onePacketConflict(); conflict != "" {
+		b.note(line, "the scheduler is %s, because %s", recommended.Scheduler, conflict)
+		b.Scheduler = recommended.Scheduler
+	}
+	if isOmitted := line == b.at; isOmitted {
+		b.Scheduler = recommended.Scheduler
+	}
+
+	// A script may check the role of a database, whose clients must not keep their connections to a former primary.
+	runsScript := func(r spec.RealServer) bool {
+		check := b.Resolve(r).HealthCheck
+		return check != nil && check.Script != nil
+	}
+	if b.OnFailure == spec.Remove && !b.someServer(runsScript) {
+		b.OnFailure = ""
 	}
 }
 
@@ -89,53 +121,15 @@ func mayTest(s spec.CheckScript, service string) bool {
 	return name == "" || isVariable || strings.Contains(service, path.Base(name)) || strings.Contains(name, service)
 }
 
-// meet adds one requirement of a virtual router to the configuration.
-func (c *configuration) meet(r *router, need serving.Requirement) {
+// meet adds one requirement to a virtual router, or a TODO.
+func (r *router) meet(need serving.Requirement) {
 	if need.NeedsAgents {
 		need.Value = "var.migrating ? null : " + need.Value
 	}
 
-	switch {
-	case need.Decision != "":
+	if need.Decision != "" || need.Resource != serving.InstanceResource || need.Tracker != "" {
 		r.todo(r.at, "%s: %s", need.Risk, need.Fix())
-	case need.Tracker != "":
-		tracker := r.TrackScripts[need.Tracker]
-		tracker.ProvesService = new(true)
-		r.TrackScripts[need.Tracker] = tracker
-	case need.Resource == serving.InstanceResource:
-		r.recommended.set(need.Attribute, expression(need.Value))
-	default:
-		if c.settings == nil {
-			c.settings = &spec.IPVSSettings{}
-		}
-		c.recommended.set(need.Attribute, expression(need.Value))
+		return
 	}
-}
-
-// desired returns the objects of all directors, without real servers. An instance has its highest priority, which reveals an
-// address owner.
-func (c *configuration) desired() spec.Desired {
-	d := spec.Desired{
-		VRRPInstances:  map[string]spec.VRRPInstance{},
-		VirtualServers: map[string]spec.VirtualServer{},
-		CheckScripts:   map[string]spec.CheckScript{},
-		IPVSSettings:   c.settings,
-	}
-
-	for _, r := range c.routers {
-		v := r.VRRPInstance
-		for _, m := range r.members {
-			v.Priority = max(v.Priority, m.Priority)
-		}
-		d.VRRPInstances[r.name] = v
-	}
-	for _, b := range c.services {
-		v := b.VirtualServer
-		v.Recommended = true // the output omits it, which is true for the provider
-		d.VirtualServers[b.name] = v
-	}
-	for _, s := range c.scripts {
-		d.CheckScripts[s.name] = s.CheckScript
-	}
-	return d
+	r.recommended.set(need.Attribute, expression(need.Value))
 }

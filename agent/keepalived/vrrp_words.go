@@ -315,7 +315,7 @@ func readAuthType(v *instance, s *statement, value string) {
 }
 
 func readChecksum(v *instance, s *statement, on bool) {
-	v.note(s, "agents accept both checksums, and send the one that this selects")
+	v.note(s, "agents accept both checksums, and send the one that keepalived expects")
 	v.ChecksumCompatibility = spec.ChecksumRFC5798
 	if on {
 		v.ChecksumCompatibility = spec.ChecksumRFC9568

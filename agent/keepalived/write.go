@@ -284,7 +284,7 @@ func (w *writer) settings() {
 	}
 
 	fields.rename("timeouts", "connection_timeouts")
-	w.resource("lvs_ipvs_settings", "all", append(fields, w.c.recommended...))
+	w.resource("lvs_ipvs_settings", "all", fields)
 }
 
 func (w *writer) script(s *checkScript) {

@@ -82,6 +82,14 @@ func (w *writer) serviceFields(b *mergedService) object {
 		w.last.of = v
 		w.last.fields = w.without(fieldsOf(v), w.defaults["lvs_virtual_server"])
 		w.referToScript(w.last.fields)
+
+		if v.FailOpen != nil {
+			w.last.fields.set("fail_open", object{{"enabled", v.FailOpen.IsOn()}})
+		}
+		if !v.Recommended {
+			w.last.fields.set("scheduler", v.Scheduler) // its default is then another one
+			w.last.fields.set("recommended", false)
+		}
 	}
 	return append(fields, w.last.fields...)
 }

@@ -43,8 +43,9 @@ was converted, 3 if something needs review, and 1 if a file cannot be read.
 
 Scripts are read from the directory of each file. Each line that behaves differently under an agent gets a TODO.
 
-The result behaves like keepalived. --recommended adds the settings that protect a VIP from more failures, and a TODO
-for each one that needs your decision. Apply it with -var migrating=true while a director still runs keepalived.
+The result chooses servers and moves VIPs as keepalived does, and turns off each default that would not. --recommended
+keeps those defaults, and adds the other settings that protect a VIP, or a TODO if one needs your decision. Apply it
+with -var migrating=true while a director still runs keepalived.
 
 With --compare, no configuration is written and nothing is changed. Run it on a director where keepalived is running
 to compare the result with the kernel's IPVS table, the addresses and routes, and the VRRP adverts. The exit status is
@@ -103,7 +104,7 @@ to compare the result with the kernel's IPVS table, the addresses and routes, an
 		"files are never overwritten")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the files and remarks as JSON")
 	cmd.Flags().BoolVar(&comparing, "compare", false, "compare the result with the keepalived running on this host; the file defaults to "+defaultKeepalivedFile)
-	cmd.Flags().BoolVar(&recommended, "recommended", false, "add the settings that the VIPs need for the guarantee")
+	cmd.Flags().BoolVar(&recommended, "recommended", false, "prefer the safe defaults to keepalived's behavior")
 	cmd.MarkFlagsMutuallyExclusive("recommended", "compare")
 	cmd.MarkFlagsMutuallyExclusive("out", "json")
 	cmd.MarkFlagsMutuallyExclusive("out", "compare")
@@ -167,7 +168,7 @@ func writeConfiguration(dir string, result *keepalived.Result) error {
 	return nil
 }
 
-// summarize prints the remarks: first those that need review, and last one line for all routine ones.
+// summarize prints the remarks: first those that need review, then one line for all routine ones, and one for the gains.
 func summarize(w io.Writer, result *keepalived.Result) {
 	printRemarks(w, result.Remarks, true, "Needs review:")
 	printRemarks(w, result.Remarks, false, "Works as before:")
@@ -179,6 +180,9 @@ func summarize(w io.Writer, result *keepalived.Result) {
 	delete(routine, "")
 	if len(routine) > 0 {
 		fmt.Fprintln(w, "Not needed, and omitted:", strings.Join(slices.Sorted(maps.Keys(routine)), ", "))
+	}
+	if result.Gains != "" {
+		fmt.Fprintf(w, "The defaults add %s.\n", result.Gains)
 	}
 }
 

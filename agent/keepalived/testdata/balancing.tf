@@ -30,6 +30,7 @@ resource "lvs_vrrp_instance" "front" {
   interface         = "eth0"
   version           = 2
   virtual_addresses = ["192.0.2.41/24", "192.0.2.42/24"]
+  yield_on          = []
   notify = {
     all = {
       command = ["/etc/keepalived/tell.sh", "front"]
@@ -54,9 +55,10 @@ resource "lvs_virtual_server" "fronts" {
   scheduler_flags   = ["mh-port"]
   forwarding_method = "tunnel"
   tunnel            = { type = "gue", port = 6080 }
-  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {}, require_vip = false }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "fronts" {
@@ -76,9 +78,10 @@ resource "lvs_virtual_server" "fronts_192_0_2_42" {
   scheduler_flags   = ["mh-port"]
   forwarding_method = "tunnel"
   tunnel            = { type = "gue", port = 6080 }
-  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {}, require_vip = false }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "fronts_192_0_2_42" {
@@ -90,6 +93,7 @@ resource "lvs_real_server" "fronts_192_0_2_42" {
 }
 
 # virtual_server 192.0.2.42 5060 (balancing.conf:38)
+# recommended = false, because probes would take out servers that keepalived does not check
 resource "lvs_virtual_server" "sip_udp" {
   name              = "sip-udp"
   address           = "192.0.2.42"
@@ -98,6 +102,7 @@ resource "lvs_virtual_server" "sip_udp" {
   scheduler         = "sed"
   forwarding_method = "nat"
   persistence       = { timeout = "15m", engine = "sip" }
+  recommended       = false
 }
 
 resource "lvs_real_server" "sip_udp" {

@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "web" {
   version             = 2
   virtual_addresses   = ["192.0.2.45/24"]
   unicast_minimum_ttl = 1
+  yield_on            = []
   unicast             = true
   members = {
     d1 = { priority = 150, unicast_address = "192.0.2.3" }
@@ -38,9 +39,10 @@ resource "lvs_virtual_server" "http" {
   port              = 80
   scheduler         = "rr"
   forwarding_method = "dr"
-  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {}, require_vip = false }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
   follow            = lvs_vrrp_instance.web.name
 }
 

@@ -89,6 +89,7 @@ resource "lvs_virtual_server" "https" {
   health_check      = { fall = 2, retry_interval = "3s", http = { tls = { verify = false } } }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "https" {
@@ -107,6 +108,7 @@ resource "lvs_virtual_server" "smtp" {
   health_check      = { fall = 2, retry_interval = "1s", smtp = { hello = "d1.example.com" } }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "smtp" {
@@ -126,6 +128,7 @@ resource "lvs_virtual_server" "dns" {
   health_check      = { fall = 2, dns = { name = "www.example.com" } }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "dns" {
@@ -145,6 +148,7 @@ resource "lvs_virtual_server" "syslog" {
   health_check      = { fall = 2, retry_interval = "1s", udp = {} }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "syslog" {
@@ -163,6 +167,7 @@ resource "lvs_virtual_server" "port_8000" {
   health_check      = { fall = 2, retry_interval = "1s", ping = {} }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "port_8000" {

@@ -59,6 +59,7 @@ resource "lvs_vrrp_instance" "inner" {
   virtual_addresses   = ["192.0.2.37/24"]
   unicast_minimum_ttl = 1
   sync_group          = "pair"
+  yield_on            = []
   notify = {
     group-all = {
       command = ["/opt/cloud/tell.sh"]
@@ -79,6 +80,7 @@ resource "lvs_vrrp_instance" "outer" {
   version           = 2
   virtual_addresses = ["198.51.100.37/24"]
   sync_group        = "pair"
+  yield_on          = []
   members           = { d1 = { priority = 100 } }
 }
 

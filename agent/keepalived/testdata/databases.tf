@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "db" {
   interface         = "eth0"
   version           = 2
   virtual_addresses = ["192.0.2.23/24"]
+  yield_on          = []
   members           = { d1 = { priority = 101 }, d2 = { priority = 100 } }
   depends_on        = [lvs_real_server.mysql_d1, lvs_real_server.http, lvs_real_server.mysql_d2]
 }
@@ -32,6 +33,7 @@ resource "lvs_virtual_server" "mysql_d1" {
   name              = "mysql-d1"
   address           = "192.0.2.23"
   port              = 3306
+  scheduler         = "wlc"
   forwarding_method = "dr"
   health_check = {
     interval       = "3s"
@@ -39,9 +41,11 @@ resource "lvs_virtual_server" "mysql_d1" {
     fall           = 2
     retry_interval = "1s"
     tcp            = {}
+    require_vip    = false
   }
   initial_state = "up"
   on_failure    = "remove"
+  fail_open     = { enabled = false }
   directors     = ["d1"]
 }
 
@@ -57,6 +61,7 @@ resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.23"
   port              = 80
+  scheduler         = "wlc"
   forwarding_method = "dr"
   health_check = {
     interval       = "3s"
@@ -64,9 +69,11 @@ resource "lvs_virtual_server" "http" {
     fall           = 2
     retry_interval = "1s"
     tcp            = {}
+    require_vip    = false
   }
   initial_state = "up"
   on_failure    = "remove"
+  fail_open     = { enabled = false }
 }
 
 resource "lvs_real_server" "http" {
@@ -82,6 +89,7 @@ resource "lvs_virtual_server" "mysql_d2" {
   name              = "mysql-d2"
   address           = "192.0.2.23"
   port              = 3306
+  scheduler         = "wlc"
   forwarding_method = "dr"
   health_check = {
     interval       = "3s"
@@ -89,9 +97,11 @@ resource "lvs_virtual_server" "mysql_d2" {
     fall           = 2
     retry_interval = "1s"
     tcp            = {}
+    require_vip    = false
   }
   initial_state = "up"
   on_failure    = "remove"
+  fail_open     = { enabled = false }
   directors     = ["d2"]
 }
 

@@ -67,10 +67,12 @@ resource "lvs_virtual_server" "https" {
   name              = "https"
   address           = "192.0.2.33"
   port              = 443
+  scheduler         = "wlc"
   forwarding_method = "dr"
-  health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
+  health_check      = { fall = 2, retry_interval = "1s", tcp = {}, require_vip = false }
   initial_state     = "up"
   on_failure        = "quiesce"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "https" {

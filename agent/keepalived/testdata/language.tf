@@ -48,6 +48,7 @@ resource "lvs_vrrp_instance" "web" {
   interface         = "eth0"
   version           = 2
   virtual_addresses = ["192.0.2.26/24"]
+  yield_on          = []
   notify = {
     all = {
       command = ["/usr/local/bin/tell", "\"a", "b\"", "c d"]
@@ -69,6 +70,7 @@ resource "lvs_virtual_server" "fronts" {
   health_check      = { interval = "5s", fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "fronts" {
@@ -88,6 +90,7 @@ resource "lvs_virtual_server" "fronts_192_0_2_27" {
   health_check      = { interval = "5s", fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "fronts_192_0_2_27" {
@@ -107,6 +110,7 @@ resource "lvs_virtual_server" "fronts_192_0_2_28" {
   health_check      = { interval = "5s", fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "fronts_192_0_2_28" {

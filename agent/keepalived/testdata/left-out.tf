@@ -107,6 +107,7 @@ resource "lvs_virtual_server" "port_9000" {
   name              = "port-9000"
   address           = "192.0.2.43"
   port              = 9000
+  scheduler         = "wlc"
   forwarding_method = "nat"
 }
 
@@ -128,6 +129,7 @@ resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
   address           = "192.0.2.43"
   port              = 25
+  scheduler         = "wlc"
   forwarding_method = "nat"
   health_check = {
     interval       = "8s"
@@ -140,6 +142,7 @@ resource "lvs_virtual_server" "smtp" {
   }
   initial_state = "up"
   on_failure    = "remove"
+  fail_open     = { enabled = false }
 }
 
 resource "lvs_real_server" "smtp" {

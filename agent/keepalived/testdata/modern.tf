@@ -35,6 +35,7 @@ resource "lvs_vrrp_instance" "six" {
   preempt                = false
   advertisement_interval = "500ms"
   virtual_addresses      = ["fe80::35/64", "2001:db8::35/64"]
+  yield_on               = []
   members                = { d1 = { priority = 150 }, d2 = { priority = 100 } }
   depends_on             = [lvs_real_server.http]
 }
@@ -49,6 +50,7 @@ resource "lvs_virtual_server" "http" {
   health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "http" {

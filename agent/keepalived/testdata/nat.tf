@@ -26,6 +26,7 @@ resource "lvs_vrrp_instance" "outside" {
     { destination = "203.0.113.0/24", via = "192.0.2.1", interface = "eth0", metric = 20 },
   ]
   sync_group           = "gateway"
+  yield_on             = []
   auth_pass_wo         = var.auth_pass
   auth_pass_wo_version = 1
   members              = { d1 = { priority = 150 }, d2 = { priority = 100 } }
@@ -40,6 +41,7 @@ resource "lvs_vrrp_instance" "inside" {
   version           = 2
   virtual_addresses = ["198.51.100.1/24"]
   sync_group        = "gateway"
+  yield_on          = []
   members           = { d1 = { priority = 150 }, d2 = { priority = 100 } }
 }
 
@@ -48,7 +50,6 @@ resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.31"
   port              = 80
-  scheduler         = "wrr"
   forwarding_method = "nat"
   persistence       = {}
   health_check      = { fall = 2, retry_interval = "1s", http = { expected_status = ["200"] } }

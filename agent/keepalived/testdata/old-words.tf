@@ -30,6 +30,7 @@ resource "lvs_virtual_server" "port_8080" {
   name              = "port-8080"
   address           = "192.0.2.14"
   port              = 8080
+  scheduler         = "wlc"
   forwarding_method = "tunnel"
   health_check = {
     interval       = "1m"
@@ -37,9 +38,11 @@ resource "lvs_virtual_server" "port_8080" {
     fall           = 2
     retry_interval = "1s"
     tcp            = {}
+    require_vip    = false
   }
   initial_state = "up"
   on_failure    = "remove"
+  fail_open     = { enabled = false }
 }
 
 resource "lvs_real_server" "port_8080" {

@@ -36,6 +36,7 @@ resource "lvs_vrrp_instance" "router" {
     { destination = "198.51.100.0/24", type = "blackhole" },
   ]
   track_interfaces = { wan0 = {} }
+  yield_on         = []
   members          = { d1 = { priority = 120 } }
 }
 

@@ -50,6 +50,7 @@ resource "lvs_virtual_server" "https" {
         },
       ]
     }
+    require_vip = false
   }
   initial_state = "up"
   on_failure    = "remove"

@@ -43,6 +43,7 @@ resource "lvs_vrrp_instance" "proxy" {
   version           = 2
   virtual_addresses = ["198.51.100.8/24"]
   track_scripts     = { (lvs_check_script.proxy.name) = { weight = 20 } }
+  yield_on          = []
   members           = { d1 = { priority = 90 } }
 }
 

@@ -23,6 +23,7 @@ resource "lvs_virtual_server" "smtp" {
   name              = "smtp"
   address           = "192.0.2.19"
   port              = 25
+  scheduler         = "wlc"
   forwarding_method = "nat"
   health_check = {
     interval       = "20s"
@@ -33,6 +34,7 @@ resource "lvs_virtual_server" "smtp" {
   }
   initial_state = "up"
   on_failure    = "remove"
+  fail_open     = { enabled = false }
 }
 
 resource "lvs_real_server" "smtp" {
@@ -44,11 +46,13 @@ resource "lvs_real_server" "smtp" {
 
 # virtual_server 192.0.2.19 53 (sorry-server.conf:21)
 # TODO it has no protocol, which is UDP for keepalived
+# recommended = false, because wlc with one_packet sends all packets to one server
 resource "lvs_virtual_server" "dns" {
   name              = "dns"
   address           = "192.0.2.19"
   port              = 53
   protocol          = "udp"
+  scheduler         = "wlc"
   forwarding_method = "nat"
   one_packet        = true
   health_check = {
@@ -60,6 +64,7 @@ resource "lvs_virtual_server" "dns" {
   initial_state = "up"
   on_failure    = "remove"
   sorry_server  = { address = "192.0.2.72", port = 53 }
+  recommended   = false
 }
 
 resource "lvs_real_server" "dns" {

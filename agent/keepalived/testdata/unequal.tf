@@ -47,6 +47,7 @@ resource "lvs_vrrp_instance" "mail" {
   version           = 2
   virtual_addresses = ["192.0.2.21/24", "192.0.2.22/24"]
   track_scripts     = { (lvs_check_script.line.name) = { weight = -15 } }
+  yield_on          = []
   members           = { d1 = { priority = 180 }, d2 = { priority = 120, interface = "eth3" } }
 }
 

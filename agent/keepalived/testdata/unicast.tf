@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "dns" {
   virtual_addresses      = ["192.0.2.36/24"]
   checksum_compatibility = "rfc5798"
   unicast_minimum_ttl    = 1
+  yield_on               = []
   unicast                = true
   members = {
     d1 = { priority = 150, unicast_address = "192.0.2.3" }
@@ -43,6 +44,7 @@ resource "lvs_virtual_server" "port_5353_udp" {
   health_check      = { fall = 2, retry_interval = "1s", tcp = { port = 80 } }
   initial_state     = "up"
   on_failure        = "remove"
+  fail_open         = { enabled = false }
 }
 
 resource "lvs_real_server" "port_5353_udp" {

@@ -22,7 +22,6 @@ resource "lvs_ipvs_settings" "all" {
     sync_id   = 51
     follow    = lvs_vrrp_instance.web.name
   }
-  sysctls = { expire_nodest_conn = true }
 }
 
 # vrrp_instance web (d1/keepalived.conf:5)
@@ -56,11 +55,9 @@ resource "lvs_virtual_server" "http" {
   name              = "http"
   address           = "192.0.2.100"
   port              = 80
-  scheduler         = "wrr"
   forwarding_method = "dr"
   health_check      = { fall = 2, retry_interval = "3s", http = { expected_status = ["200"] } }
   initial_state     = "up"
-  on_failure        = "remove"
 }
 
 resource "lvs_real_server" "http" {
@@ -76,11 +73,11 @@ resource "lvs_virtual_server" "amqp" {
   name              = "amqp"
   address           = "192.0.2.100"
   port              = 5672
+  scheduler         = "wlc"
   forwarding_method = "dr"
   persistence       = { timeout = "10m" }
   health_check      = { fall = 2, retry_interval = "1s", tcp = {} }
   initial_state     = "up"
-  on_failure        = "remove"
 }
 
 resource "lvs_real_server" "amqp" {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -26,6 +27,11 @@ type (
 			Priority int    `json:"priority"`
 			Source   string `json:"unicast_address"`
 		} `json:"members"`
+	}
+	serviceExtra struct {
+		Name string `json:"name"`
+		// Scheduler is empty for the provider's default, which is not that of the API.
+		Scheduler string `json:"scheduler"`
 	}
 	serverExtra struct {
 		Service string     `json:"virtual_server"`
@@ -69,7 +75,8 @@ func convertedFacts(t *testing.T, main string) facts {
 		}
 	}
 	servers := decode[spec.RealServer, serverExtra](t, found["lvs_real_server"])
-	for _, v := range decode[spec.VirtualServer, named](t, found["lvs_virtual_server"]) {
+	for _, v := range decode[spec.VirtualServer, serviceExtra](t, found["lvs_virtual_server"]) {
+		v.spec.Scheduler = cmp.Or(v.extra.Scheduler, recommended.Scheduler)
 		e := endpoint{string(v.spec.Protocol), netip.AddrPortFrom(v.spec.Address, uint16(v.spec.Port)), int(v.spec.FirewallMark), v.spec.Family == spec.IPv6}
 		own := f.of(e.object())
 		own.convertedService(e, &v.spec)
