@@ -115,7 +115,7 @@ func (b *mergedService) someServer(matches func(spec.RealServer) bool) bool {
 }
 
 func (b *mergedService) onePacketConflict() string {
-	if b.OnePacket && b.Protocol == spec.UDP && slices.Contains([]string{"lc", "wlc", "sed", "nq"}, b.Scheduler) {
+	if b.SendsAllPacketsToOneServer() {
 		return b.Scheduler + " with one_packet sends all packets to one server"
 	}
 	return ""

@@ -215,6 +215,11 @@ func (v *VirtualServer) Fallback() bool {
 	return slices.Contains(v.SchedulerFlags, v.Scheduler+"-fallback")
 }
 
+// SendsAllPacketsToOneServer reports whether the scheduler compares connection counts, which one_packet keeps at 0.
+func (v *VirtualServer) SendsAllPacketsToOneServer() bool {
+	return v.OnePacket && v.Protocol == UDP && slices.Contains([]string{"lc", "wlc", "sed", "nq"}, v.Scheduler)
+}
+
 // Admit reports why a real server cannot belong to the service. Direct routing and tunneling keep the destination port, and
 // only a tunnel carries one family inside the other.
 func (v *VirtualServer) Admit(address netip.AddrPort, server RealServer) FieldErrors {

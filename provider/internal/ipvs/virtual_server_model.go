@@ -163,11 +163,9 @@ func (m *virtualServerModel) Validate(director string) spec.FieldErrors {
 	return slices.Concat(spec.ValidateName(m.Key()), v.Validate(), validateOnePacket(v))
 }
 
-// validateOnePacket rejects the schedulers that compare connection counts. one_packet keeps those at 0, so one server gets all
-// packets. The agent accepts them, because stored services may have them.
+// validateOnePacket rejects a scheduler that balances nothing. The agent accepts it, because stored services may have it.
 func validateOnePacket(v spec.VirtualServer) spec.FieldErrors {
-	countsConnections := slices.Contains([]string{"lc", "wlc", "sed", "nq"}, v.Scheduler)
-	if !v.Recommended || !v.OnePacket || v.Protocol != spec.UDP || !countsConnections {
+	if !v.Recommended || !v.SendsAllPacketsToOneServer() {
 		return nil
 	}
 
