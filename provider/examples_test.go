@@ -163,12 +163,6 @@ func appliedExamples() []string {
 	}
 }
 
-// isExcerpt reports whether an example only shows how to write an attribute or a resource, and omits the rest of a service.
-func isExcerpt(example string) bool {
-	isReference := strings.HasPrefix(example, "resources/") || strings.HasPrefix(example, "data-sources/")
-	return isReference || example == "guides/vrrp" || example == "guides/limits"
-}
-
 // addOmitted adds what an example leaves to the reader, such as its real servers, so that its plan has no reason to warn.
 func (w workspace) addOmitted(t *testing.T, example string) {
 	t.Helper()
@@ -182,13 +176,11 @@ func (w workspace) addOmitted(t *testing.T, example string) {
 	w.write(t, "omitted.tf", string(text))
 }
 
-// wantQuietPlan checks the plan of an applied example. An excerpt may only get advice about what it omits.
-func wantQuietPlan(t *testing.T, example, plan string) {
+// wantQuietPlan checks the plan of an applied example.
+func wantQuietPlan(t *testing.T, plan string) {
 	t.Helper()
 	for _, title := range director.Warnings(plan) {
-		if isExpected := isExcerpt(example) && strings.HasSuffix(title, adviceSummary); !isExpected {
-			t.Errorf("people copy this example, but its plan warns with %q:\n%s", title, plan)
-		}
+		t.Errorf("people copy this example, but its plan warns with %q:\n%s", title, plan)
 	}
 }
 
@@ -224,7 +216,7 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 			if !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)
 			}
-			wantQuietPlan(t, example, output)
+			wantQuietPlan(t, output)
 			w.must(t, "destroy", "-auto-approve")
 			for name, d := range directors {
 				if got := d.store.Desired(); len(got.VRRPInstances)+len(got.VirtualServers)+len(got.RealServers)+

@@ -59,12 +59,13 @@ resource "lvs_real_server" "primary" {
 	)
 }
 
-// Without fail_open, servers that all respond more slowly than the check's timeout get no traffic.
-func TestCompleteExamplesFailOpenWhereThatIsSafe(t *testing.T) {
+// The directors derive no fail_open with anycast or a quorum. A sorry server takes its place.
+func TestCompleteExamplesSetFailOpenOnlyWhereItIsNotDerived(t *testing.T) {
 	t.Parallel()
 	complete := regexp.MustCompile(`^([^/]+/[^/]+\.tf|modules/[^/]+/README\.md)$`)
 	balances := regexp.MustCompile(`resource "lvs_virtual_server"|modules/(dns|ha-service|nat|services|source-nat|database-writer)"`)
 	failsOpen := regexp.MustCompile(`fail_open += \{\}`)
+	notDerived := regexp.MustCompile(`(?m)^ +quorum +=|lvs_anycast_address`)
 	unsuitable := regexp.MustCompile(`(?m)^ +sorry_server +=|database-writer"`)
 
 	checked := 0
@@ -74,8 +75,8 @@ func TestCompleteExamplesFailOpenWhereThatIsSafe(t *testing.T) {
 		}
 		checked++
 
-		if got, want := failsOpen.MatchString(text), !unsuitable.MatchString(text); got != want {
-			t.Errorf("examples/%s fails open: %t, want %t", name, got, want)
+		if got, want := failsOpen.MatchString(text), notDerived.MatchString(text) && !unsuitable.MatchString(text); got != want {
+			t.Errorf("examples/%s sets fail_open: %t, want %t", name, got, want)
 		}
 	}
 

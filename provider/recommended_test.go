@@ -2,6 +2,7 @@ package provider
 
 import (
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,6 +12,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
+var safetyOption = regexp.MustCompile(`\b(yield_on|drain_timeout|proves_service|fail_open|require_vip|scheduler|recommended) +=`)
+
 func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
@@ -18,7 +21,7 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 	const members = "members = { d1 = { priority = 150 }, d2 = { priority = 100 } }" // which a single director does not need
 
 	for name, text := range map[string]string{
-		"Try it":   strings.Replace(examples["quickstart/main.tf"], "service_ports", members+"\nservice_ports", 1),
+		"Try it":   strings.ReplaceAll(examples["quickstart/main.tf"], "virtual_addresses", members+"\nvirtual_addresses"),
 		"tutorial": examples["getting-started/main.tf"],
 		"dr":       examples["load-balancing/main.tf"] + "\n" + examples["load-balancing/dr/web.tf"],
 		"nat":      examples["load-balancing/main.tf"] + "\n" + examples["load-balancing/nat/web.tf"],
@@ -32,11 +35,14 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 			copyModules(t, w.dir)
 			w.write(t, "main.tf", text)
 			w.must(t, "get")
-			if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, adviceSummary) {
+			if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, "May Be Unintended") {
 				t.Errorf("the first apply has advice:\n%s", output)
 			}
 
 			desired := directors["d1"].store.Desired()
+			if name != "convert" && (desired.IPVSSettings != nil || safetyOption.MatchString(text)) {
+				t.Errorf("the example relies on lvs_ipvs_settings or a safety option:\n%s", text)
+			}
 			if len(desired.VRRPInstances) == 0 {
 				t.Fatal("there is no VIP")
 			}

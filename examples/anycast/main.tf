@@ -56,12 +56,9 @@ resource "lvs_virtual_server" "web" {
     rise     = 1
     fall     = 2
     tcp      = {}
-
-    # A server that has lost the VIP fails the check.
-    require_vip = true
   }
 
-  # If every server fails its check, as under overload, keep sending traffic.
+  # With anycast, the service does not fail open by default.
   fail_open = {}
 }
 

@@ -25,5 +25,4 @@ module "database" {
   user              = var.engine == "redis" ? null : "lvs"
   password          = var.password
   password_version  = var.password_version
-  recommended       = true
 }

@@ -25,17 +25,6 @@ module "db" {
   priorities        = { for name, d in var.directors : name => d.priority }
   servers           = ["192.0.2.21:5432", "192.0.2.22:5432"]
 
-  # Fail over if this director cannot reach any real server.
-  track_service_weight = -60
-
-  # A server that has lost the VIP fails the check.
+  # A server that has lost the VIP fails the check. A fenced service does not test that by default.
   require_vip = true
-}
-
-resource "lvs_ipvs_settings" "all" {
-  # Open connections survive a failover of the directors.
-  connection_sync = { interface = "eth0", sync_id = 51 }
-
-  # Reset the connections of a former writer once it has failed its check, so that clients reconnect.
-  sysctls = { expire_nodest_conn = true }
 }

@@ -31,13 +31,10 @@ resource "lvs_virtual_server" "web" {
   port              = var.port
   scheduler         = "rr"
   forwarding_method = "dr"
-  health_check      = { tcp = {}, require_vip = true }
+  health_check      = { tcp = {} }
 
   # Only the active director load balances. The backup serves forwarded connections locally.
   follow = lvs_vrrp_instance.web.name
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server" "web" {
@@ -47,15 +44,7 @@ resource "lvs_real_server" "web" {
   port           = var.port
 }
 
-# With connection sync, established connections survive a failover.
+# Lets programs on the active director, such as a kubelet, reach both servers.
 resource "lvs_ipvs_settings" "all" {
-  connection_sync = {
-    interface = var.interface
-    follow    = lvs_vrrp_instance.web.name
-  }
-
-  sysctls = {
-    expire_nodest_conn = true # move clients that reuse their source port, such as NFS, off a failed server
-    accept_local       = true # let programs on the active director, such as a kubelet, reach both servers
-  }
+  sysctls = { accept_local = true }
 }

@@ -23,11 +23,6 @@ resource "lvs_vrrp_instance" "web" {
   members           = { for name, d in var.directors : name => { priority = d.priority } }
 }
 
-resource "lvs_ipvs_settings" "all" {
-  connection_sync = { interface = "eth0", sync_id = 51 } # open connections survive a failover
-  sysctls         = { expire_nodest_conn = true }        # move clients that reuse their source port off a removed server
-}
-
 resource "lvs_virtual_server" "web" {
   name              = "web"
   address           = "192.0.2.100"
@@ -36,9 +31,6 @@ resource "lvs_virtual_server" "web" {
   forwarding_method = "dr"
   slow_start        = "10s"
   health_check      = { interval = "5s", timeout = "4s", http = { path = "/" } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server_group" "web" {

@@ -24,5 +24,4 @@ module "dns" {
   interface         = var.interface
   unit              = var.unit
   upstream_name     = var.upstream_name
-  recommended       = true
 }

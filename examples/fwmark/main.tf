@@ -41,9 +41,6 @@ resource "lvs_virtual_server" "shop" {
     http = { port = 80, path = "/" }
     tcp  = { port = 443 }
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server" "shop" {
@@ -51,12 +48,4 @@ resource "lvs_real_server" "shop" {
   virtual_server = lvs_virtual_server.shop.name
   address        = each.value
   port           = 0 # keep the original destination port
-}
-
-resource "lvs_ipvs_settings" "all" {
-  # Open connections survive a failover.
-  connection_sync = { interface = "eth0", sync_id = 51 }
-
-  # Clients that reuse their source port, such as NFS and busy proxies, leave a failed server.
-  sysctls = { expire_nodest_conn = true }
 }

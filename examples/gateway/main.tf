@@ -23,6 +23,5 @@ module "gateway" {
     outside = { interface = "eth0", virtual_router_id = 51, virtual_address = "192.0.2.100/24" }
     inside  = { interface = "eth1", virtual_router_id = 52, virtual_address = "10.0.0.1/24" }
   }
-  conntrackd  = var.conntrackd
-  recommended = true
+  conntrackd = var.conntrackd
 }

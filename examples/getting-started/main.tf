@@ -44,16 +44,14 @@ resource "lvs_vrrp_instance" "web" {
   virtual_router_id = 51 # unique on the network
   interface         = var.interface
   virtual_addresses = ["192.0.2.100/24"]
-  service_ports     = [80, 443]              # which the backup probes on the VIP
-  yield_on          = ["service", "network"] # prefer a host whose proxy and network work
-  drain_timeout     = "5m"                   # let open connections finish after a planned move
+  service_ports     = [80, 443] # which the backup probes on the VIP
   members = {
     d1 = { priority = 150 } # the highest priority holds the VIP
     d2 = { priority = 100 }
   }
   track_scripts = {
-    (lvs_check_script.unit.name)  = { weight = -60 }
-    (lvs_check_script.http.name)  = { weight = -60 }
-    (lvs_check_script.https.name) = { weight = -60 }
+    (lvs_check_script.unit.name)  = {}
+    (lvs_check_script.http.name)  = {}
+    (lvs_check_script.https.name) = {}
   }
 }

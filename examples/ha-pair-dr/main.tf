@@ -55,12 +55,8 @@ resource "lvs_virtual_server" "web" {
     tcp      = var.health_path == null ? {} : null
     http     = var.health_path == null ? null : { path = var.health_path }
 
-    # A server that has lost the VIP fails the check.
-    require_vip = var.require_vip && var.forwarding_method != "nat"
+    require_vip = var.forwarding_method == "nat" ? null : var.require_vip
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server" "web" {
@@ -69,12 +65,4 @@ resource "lvs_real_server" "web" {
   address        = each.value.address
   port           = var.port
   weight         = each.value.weight
-}
-
-resource "lvs_ipvs_settings" "all" {
-  # Open connections survive a failover.
-  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
-
-  # Clients that reuse their source port, such as NFS and busy proxies, leave a failed server.
-  sysctls = { expire_nodest_conn = true }
 }

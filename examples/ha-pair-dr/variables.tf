@@ -102,7 +102,7 @@ variable "check_command" {
 }
 
 variable "require_vip" {
-  description = "Whether a real server must also respond on the VIP to pass its check. Ignored with nat."
+  description = "Whether a real server must also respond on the VIP to pass its check. By default, a derived probe tests the VIP. Ignored with nat."
   type        = bool
-  default     = true
+  default     = null
 }

@@ -28,13 +28,4 @@ module "web" {
     "10.0.0.21:8080" = {} # NAT rewrites the port, too
     "10.0.0.22:8080" = {}
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
-
-  # Fail over if this director cannot reach any real server.
-  track_service_weight = -60
-
-  # Move clients that reuse their source port, such as NFS, off a failed server.
-  expire_nodest_conn = true
 }

@@ -21,5 +21,4 @@ module "kubernetes" {
   virtual_router_id = 51
   virtual_address   = "192.0.2.100/24"
   priorities        = { for name, d in var.directors : name => d.priority }
-  recommended       = true
 }

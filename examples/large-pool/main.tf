@@ -41,14 +41,6 @@ resource "lvs_vrrp_instance" "inside" {
   members           = { for name, d in var.directors : name => { priority = d.priority } }
 }
 
-resource "lvs_ipvs_settings" "nat" {
-  connection_sync = { interface = "eth1", sync_id = 52 } # open connections survive a failover
-  sysctls = {
-    ip_forward         = true
-    expire_nodest_conn = true # move clients that reuse their source port off a failed server
-  }
-}
-
 resource "lvs_virtual_server" "app" {
   name              = "app"
   address           = "192.0.2.100"
@@ -58,7 +50,7 @@ resource "lvs_virtual_server" "app" {
   quorum            = { weight = length(local.ports) } # the servers of one host are enough
   health_check      = { interval = "10s", timeout = "2s", fall = 2, tcp = {} }
 
-  # If every server fails its check, as under overload, keep sending traffic.
+  # With a quorum, the service does not fail open by default.
   fail_open = {}
 }
 

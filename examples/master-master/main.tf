@@ -23,14 +23,11 @@ module "web" {
   virtual_router_id = 51
   virtual_address   = "192.0.2.100/24"
   priorities        = { d1 = 150, d2 = 100 }
-  health_check      = { http = { path = "/" }, require_vip = true }
+  health_check      = { http = { path = "/" } }
   servers = {
     "192.0.2.21:80" = {}
     "192.0.2.22:80" = {}
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 module "shop" {
@@ -40,20 +37,9 @@ module "shop" {
   virtual_router_id = 52
   virtual_address   = "192.0.2.101/24"
   priorities        = { d1 = 100, d2 = 150 }
-  health_check      = { http = { path = "/" }, require_vip = true }
+  health_check      = { http = { path = "/" } }
   servers = {
     "192.0.2.21:80" = {}
     "192.0.2.22:80" = { weight = 2 }
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
-}
-
-# Connections are synced in both directions: each director runs both of the kernel's sync daemons.
-resource "lvs_ipvs_settings" "sync" {
-  connection_sync = { interface = "eth0", sync_id = 51 }
-
-  # Move clients that reuse their source port, such as NFS, off a failed server.
-  sysctls = { expire_nodest_conn = true }
 }

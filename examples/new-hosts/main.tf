@@ -63,7 +63,6 @@ module "proxy" {
   interface         = var.interface
   priorities        = { d1 = 150, d2 = 100 }
   unit              = "haproxy.service"
-  recommended       = true
 }
 
 output "bundles" {

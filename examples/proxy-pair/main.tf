@@ -33,5 +33,4 @@ module "proxy" {
   health_path       = var.health_path
   service_ports     = [80, 443]
   track_scripts     = { (lvs_check_script.https.name) = { weight = -60 } }
-  recommended       = true
 }

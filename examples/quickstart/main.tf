@@ -22,20 +22,24 @@ resource "lvs_vrrp_instance" "vip" {
   interface         = "eth0"
   virtual_addresses = ["192.0.2.100/24"]
   service_ports     = [80]
-  track_scripts     = { (lvs_check_script.proxy.name) = { weight = -60 } }
-  yield_on          = ["service", "network"] # leave a host where either fails
-  drain_timeout     = "5m"                   # let open connections finish
+  track_scripts     = { (lvs_check_script.proxy.name) = {} }
 }
 
-# The rest balances another port across backends.
+# The rest balances a second VIP across backends.
+resource "lvs_vrrp_instance" "app" {
+  name              = "app"
+  virtual_router_id = 52
+  interface         = "eth0"
+  virtual_addresses = ["192.0.2.101/24"]
+}
+
 resource "lvs_virtual_server" "app" {
   name              = "app"
-  address           = "192.0.2.100"
+  address           = "192.0.2.101"
   port              = 8080
   forwarding_method = "nat"
   source_nat        = {} # the backends need no changes
   health_check      = { http = { path = "/healthz" } }
-  fail_open         = {} # keep serving if every check fails
 }
 
 resource "lvs_real_server" "app" {
@@ -43,9 +47,4 @@ resource "lvs_real_server" "app" {
   virtual_server = lvs_virtual_server.app.name
   address        = each.value
   port           = 8080
-}
-
-resource "lvs_ipvs_settings" "all" {
-  connection_sync = { interface = "eth0", sync_id = 51 } # connections survive a failover
-  sysctls         = { ip_forward = true, expire_nodest_conn = true }
 }

@@ -32,7 +32,7 @@ resource "lvs_virtual_server" "web" {
   port              = 80
   scheduler         = "wlc"
   forwarding_method = "dr"
-  health_check      = { interval = "1s", timeout = "500ms", fall = 2, http = { path = "/" }, require_vip = true }
+  health_check      = { interval = "1s", timeout = "500ms", fall = 2, http = { path = "/" } }
 
   quorum       = { weight = 1 }
   sorry_server = { address = "192.0.2.99", port = 80 }
@@ -43,12 +43,4 @@ resource "lvs_real_server" "web" {
   virtual_server = lvs_virtual_server.web.name
   address        = each.value
   port           = 80
-}
-
-resource "lvs_ipvs_settings" "all" {
-  # Open connections survive a failover.
-  connection_sync = { interface = "eth0", sync_id = 51 }
-
-  # Clients that reuse their source port, such as NFS and busy proxies, leave a failed server.
-  sysctls = { expire_nodest_conn = true }
 }

@@ -28,7 +28,4 @@ module "web" {
     "198.51.100.21:80" = {}
     "198.51.100.22:80" = {}
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

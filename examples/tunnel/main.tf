@@ -34,10 +34,7 @@ resource "lvs_virtual_server" "web" {
   scheduler         = "wlc"
   forwarding_method = "tunnel"
   tunnel            = { type = "ipip" }
-  health_check      = { http = { path = "/" }, require_vip = true }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
+  health_check      = { http = { path = "/" } }
 }
 
 resource "lvs_real_server" "web" {
@@ -45,12 +42,4 @@ resource "lvs_real_server" "web" {
   virtual_server = lvs_virtual_server.web.name
   address        = each.value
   port           = 80 # a tunnel keeps the port
-}
-
-resource "lvs_ipvs_settings" "all" {
-  # Open connections survive a failover.
-  connection_sync = { interface = "eth0", sync_id = 51 }
-
-  # Clients that reuse their source port, such as NFS and busy proxies, leave a failed server.
-  sysctls = { expire_nodest_conn = true }
 }

@@ -18,15 +18,9 @@ provider "lvs" {
 module "dns" {
   source = "../modules/dns"
 
-  # Connection sync, and a check that each server has the VIP.
-  recommended = true
-
   virtual_router_id = 51
   virtual_address   = "192.0.2.100/24"
   priorities        = { for name, d in var.directors : name => d.priority }
   name_servers      = ["192.0.2.21", "192.0.2.22"]
   question          = { name = "example.com" }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

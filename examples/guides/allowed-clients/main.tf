@@ -9,7 +9,4 @@ resource "lvs_virtual_server" "admin" {
     allow = ["10.0.0.0/8", "198.51.100.7/32"]
     rate  = { per_second = 50, burst = 100 } # optional
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

@@ -6,7 +6,4 @@ resource "lvs_virtual_server" "web" {
   forwarding_method = "dr"
   slow_start        = "10s"
   health_check      = { interval = "5s", timeout = "4s", http = { path = "/" } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

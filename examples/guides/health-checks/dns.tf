@@ -11,7 +11,4 @@ resource "lvs_virtual_server" "names" {
     tcp  = {}
     ping = {}
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

@@ -4,7 +4,4 @@ resource "lvs_virtual_server" "cart" {
   port              = 50051
   forwarding_method = "dr"
   health_check      = { grpc = { service = "shop.v1.Cart" } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

@@ -29,9 +29,6 @@ resource "lvs_virtual_server" "shop" {
       ]
     }
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 # This server overrides the service's check with a plain TCP check.

@@ -10,7 +10,4 @@ resource "lvs_virtual_server" "mail" {
     source   = "eth1"
     smtp     = { hello = "director.example.com", starttls = { server_name = "mail.example.com" } }
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

@@ -12,7 +12,4 @@ resource "lvs_virtual_server" "secure" {
       tls     = { minimum_version = "1.3" }
     }
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

@@ -11,17 +11,15 @@ resource "lvs_virtual_server" "time" {
     firewall_mark = 7
     udp           = { send_hex = "1b${join("", [for _ in range(47) : "00"])}", expect_hex = "1c" }
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
-# Syslog servers never respond, so only an ICMP error reveals a closed port. Without expire_nodest_conn, clients stay
-# on a removed server and lose messages for minutes.
+# Without this sysctl, UDP clients stay on a removed server for minutes. It is not derived here, because database.tf
+# removes failed TCP servers.
 resource "lvs_ipvs_settings" "all" {
   sysctls = { expire_nodest_conn = true }
 }
 
+# Syslog servers never respond, so only an ICMP error reveals a closed port.
 resource "lvs_virtual_server" "logs" {
   name              = "logs"
   address           = "192.0.2.115"
@@ -29,7 +27,4 @@ resource "lvs_virtual_server" "logs" {
   protocol          = "udp"
   forwarding_method = "dr"
   health_check      = { udp = {}, ping = {} }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

@@ -6,9 +6,6 @@ resource "lvs_virtual_server" "portal" {
 
   health_check = {
     http        = { path = "/healthz" }
-    require_vip = true
+    require_vip = true # stricter than the derived probe
   }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }

@@ -49,8 +49,3 @@ resource "lvs_virtual_server" "web" {
     }
   }
 }
-
-resource "lvs_ipvs_settings" "all" {
-  connection_sync = { interface = "eth0", sync_id = 51 } # open connections survive a failover
-  sysctls         = { expire_nodest_conn = true }        # move clients that reuse their source port off a failed server
-}

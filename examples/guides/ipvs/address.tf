@@ -26,9 +26,6 @@ resource "lvs_virtual_server" "web" {
     timeout  = "1s"
     fall     = 3
     http     = { path = "/healthz" }
-
-    # A server that has lost the VIP fails the check.
-    require_vip = true
   }
 
   quorum       = { weight = 3, hysteresis = 1 } # up at 4, down below 2

@@ -15,11 +15,8 @@ resource "lvs_virtual_server" "mail" {
   address           = "192.0.2.103"
   port              = 25
   forwarding_method = "dr"
-  health_check      = { tcp = {}, require_vip = true }
+  health_check      = { tcp = {} }
   follow            = lvs_vrrp_instance.mail.name
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server" "mail" {

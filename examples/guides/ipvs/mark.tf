@@ -7,9 +7,6 @@ resource "lvs_virtual_server" "shop" {
   forwarding_method = "dr"
   persistence       = { timeout = "10m", prefix_length = 24 }
   health_check      = { tcp = { port = 443 } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server_group" "shop" {

@@ -7,9 +7,6 @@ resource "lvs_virtual_server" "ftp" {
   forwarding_method = "dr"
   persistence       = { timeout = "10m" }
   health_check      = { tcp = { port = 21 } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server_group" "ftp" {

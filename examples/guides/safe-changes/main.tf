@@ -23,9 +23,6 @@ resource "lvs_virtual_server" "web" {
   port              = 80
   forwarding_method = "dr"
   health_check      = { http = { path = "/healthz" } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server_group" "web" {

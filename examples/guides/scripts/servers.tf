@@ -13,6 +13,6 @@ resource "lvs_virtual_server" "ldap" {
     script   = { name = lvs_check_script.ldap.name }
   }
 
-  # If every server fails its check, as under overload, keep sending traffic.
+  # With a script, the service does not fail open by default.
   fail_open = {}
 }

@@ -1,8 +1,3 @@
-resource "lvs_ipvs_settings" "all" {
-  connection_sync = { interface = "eth0" }
-  sysctls         = { ip_forward = true, expire_nodest_conn = true } # for IPv6: ipv6_forward
-}
-
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
   virtual_router_id = 51
@@ -20,11 +15,6 @@ resource "lvs_virtual_server" "web" {
   forwarding_method = "nat"
   source_nat        = {} # the servers see 192.0.2.100 as their client
   health_check      = { http = { path = "/" } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
-
-  depends_on = [lvs_ipvs_settings.all]
 }
 
 resource "lvs_real_server_group" "web" {

@@ -7,21 +7,15 @@ resource "lvs_vrrp_instance" "web" {
     d1 = { priority = 150 } # the highest priority holds the VIP
     d2 = { priority = 100 }
   }
-  track_scripts = {
-    (lvs_check_script.router.name) = { weight = -60, proves_service = false }
-  }
+  track_scripts = { (lvs_check_script.router.name) = { weight = -60 } }
 }
 
 resource "lvs_virtual_server" "web" {
   name              = "web"
   address           = "192.0.2.100"
   port              = 8080
-  scheduler         = "wrr"
   forwarding_method = "dr"
-  health_check      = { http = { path = "/" }, require_vip = true }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
+  health_check      = { http = { path = "/" } }
 }
 
 resource "lvs_real_server" "web" {
@@ -29,12 +23,4 @@ resource "lvs_real_server" "web" {
   virtual_server = lvs_virtual_server.web.name
   address        = each.value
   port           = 8080
-}
-
-resource "lvs_ipvs_settings" "all" {
-  # Open connections survive a failover.
-  connection_sync = { interface = var.interface, sync_id = 51 }
-
-  # Clients that reuse their source port leave a failed server.
-  sysctls = { expire_nodest_conn = true }
 }

@@ -11,9 +11,7 @@ resource "lvs_vrrp_instance" "web" {
     d1 = { priority = 150 } # the highest priority holds the VIP
     d2 = { priority = 100 }
   }
-  track_scripts = {
-    (lvs_check_script.router.name) = { weight = -60, proves_service = false }
-  }
+  track_scripts = { (lvs_check_script.router.name) = { weight = -60 } }
 
   # The backends' gateway moves together with the VIP.
   excluded_addresses = [{ address = "10.0.0.1/24", interface = var.backend_interface }]
@@ -23,12 +21,8 @@ resource "lvs_virtual_server" "web" {
   name              = "web"
   address           = "192.0.2.100"
   port              = 8080
-  scheduler         = "wrr"
   forwarding_method = "nat"
   health_check      = { http = { path = "/" } }
-
-  # If every server fails its check, as under overload, keep sending traffic.
-  fail_open = {}
 }
 
 resource "lvs_real_server" "web" {
@@ -36,14 +30,4 @@ resource "lvs_real_server" "web" {
   virtual_server = lvs_virtual_server.web.name
   address        = each.value
   port           = 8080
-}
-
-resource "lvs_ipvs_settings" "all" {
-  # Open connections survive a failover.
-  connection_sync = { interface = var.backend_interface, sync_id = 51 }
-
-  sysctls = {
-    ip_forward         = true # for the backends' responses
-    expire_nodest_conn = true # clients that reuse their source port leave a failed server
-  }
 }

@@ -69,6 +69,6 @@ variable "password_version" {
 variable "recommended" {
   description = "Whether to use the recommended settings, which keep the VIP away from a former primary and from a host that is cut off, and reset the clients that it leaves behind."
   type        = bool
-  default     = false
+  default     = true
   nullable    = false
 }

@@ -11,6 +11,12 @@ terraform {
 }
 
 locals {
+  recommended = coalesce(var.recommended, true)
+
+  # The fence needs expire_nodest_conn. In 0.9.0, an explicit recommended = true set it in lvs_ipvs_settings, which Terraform could
+  # destroy before the virtual server derives it. Other configurations may have their own lvs_ipvs_settings.
+  keeps_expiry = var.recommended == true
+
   writer_check = {
     path   = coalesce(try(var.writer_check.path, null), "/primary")
     port   = coalesce(try(var.writer_check.port, null), 8008)
@@ -18,7 +24,7 @@ locals {
   }
 
   uses_http            = var.engine == null && local.writer_check.script == null
-  track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
+  track_service_weight = coalesce(var.track_service_weight, local.recommended ? -60 : 0)
 }
 
 resource "lvs_vrrp_instance" "this" {
@@ -28,6 +34,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses      = [var.virtual_address]
   advertisement_interval = var.advertisement_interval
   preempt                = var.preempt
+  recommended            = local.recommended
   meant                  = local.meant.lvs_vrrp_instance
 
   unicast = length(var.unicast_addresses) == 0 ? null : true
@@ -35,7 +42,7 @@ resource "lvs_vrrp_instance" "this" {
     for name, priority in var.priorities : name => { priority = priority, unicast_address = lookup(var.unicast_addresses, name, null) }
   }
 
-  # With track_service_weight, fail over if this director cannot reach any real server.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = local.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = local.track_service_weight } }
 }
 
@@ -48,7 +55,7 @@ resource "lvs_virtual_server" "this" {
   on_failure        = "remove" # a former writer receives no more packets, even on established connections
   drain_timeout     = "0s"
   follow            = var.follow ? var.name : null
-  recommended       = var.recommended
+  recommended       = local.recommended
   meant             = local.meant.lvs_virtual_server
   directors         = keys(var.priorities)
 
@@ -63,7 +70,7 @@ resource "lvs_virtual_server" "this" {
     mysql      = var.engine == "mysql" ? local.login : null
     redis      = var.engine == "redis" ? local.login : null
 
-    require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
+    require_vip = var.require_vip
   }
 }
 
@@ -75,11 +82,8 @@ resource "lvs_real_server_group" "this" {
 }
 
 resource "lvs_ipvs_settings" "this" {
-  count     = var.settings && anytrue([var.recommended, var.sysctls != null]) ? 1 : 0
+  count     = var.settings && (local.keeps_expiry || var.sysctls != null) ? 1 : 0
   meant     = local.meant.lvs_ipvs_settings
   directors = keys(var.priorities)
-
-  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
-  connection_sync = var.recommended ? { interface = var.interface, sync_id = var.virtual_router_id } : null
-  sysctls         = merge({ expire_nodest_conn = var.recommended ? true : null }, local.sysctls)
+  sysctls   = merge({ expire_nodest_conn = local.keeps_expiry ? true : null }, local.sysctls)
 }

@@ -25,9 +25,9 @@ variable "priorities" {
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities, for example -60. 0 disables tracking."
+  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities. 0 disables tracking. Defaults to -60, or to 0 with `recommended = false`."
   type        = number
-  default     = 0
+  default     = null
 }
 
 variable "servers" {
@@ -65,19 +65,19 @@ variable "forwarding_method" {
 }
 
 variable "require_vip" {
-  description = "Whether a server must also respond on the VIP to pass its check. Recommended with dr and tunnel; not supported with nat."
+  description = "Whether a server must also respond on the VIP to pass its check. Not supported with nat. Set it with dr and tunnel, because a fenced service gets no derived probe."
   type        = bool
-  default     = false
+  default     = null
 }
 
 variable "recommended" {
-  description = "Turns on `recommended` of lvs_virtual_server, connection sync, expire_nodest_conn, require_vip (except with nat) and a track_service_weight of -60."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync. Defaults to `true`. An explicit `true` also keeps expire_nodest_conn in lvs_ipvs_settings."
   type        = bool
-  default     = false
+  default     = null
 }
 
 variable "settings" {
-  description = "Whether `recommended` creates lvs_ipvs_settings. A director has one, so use false in a second module."
+  description = "Whether the module may create lvs_ipvs_settings, as `sysctls` requires. A director has one, so use false in a second module."
   type        = bool
   default     = true
 }

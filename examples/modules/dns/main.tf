@@ -17,6 +17,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses      = [var.virtual_address]
   advertisement_interval = var.advertisement_interval
   preempt                = var.preempt
+  recommended            = var.recommended
   meant                  = local.meant.lvs_vrrp_instance
 
   unicast = length(var.unicast_addresses) == 0 ? null : true
@@ -34,7 +35,7 @@ resource "lvs_virtual_server" "this" {
   address           = split("/", var.virtual_address)[0]
   port              = 53
   protocol          = each.key
-  scheduler         = "rr"
+  scheduler         = var.recommended ? null : "rr" # wlc would send all UDP queries to one server
   forwarding_method = var.forwarding_method
   clients           = var.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", var.clients)
   one_packet        = each.key == "udp"
@@ -47,7 +48,7 @@ resource "lvs_virtual_server" "this" {
   health_check = {
     dns = { name = var.question.name, type = coalesce(try(var.question.type, null), "SOA"), protocol = each.key }
 
-    require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
+    require_vip = var.require_vip
   }
 }
 
@@ -60,11 +61,8 @@ resource "lvs_real_server_group" "this" {
 }
 
 resource "lvs_ipvs_settings" "this" {
-  count     = var.settings && anytrue([var.recommended, var.sysctls != null]) ? 1 : 0
+  count     = var.settings && var.sysctls != null ? 1 : 0
   meant     = local.meant.lvs_ipvs_settings
   directors = keys(var.priorities)
-
-  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
-  connection_sync = var.recommended ? { interface = var.interface, sync_id = var.virtual_router_id } : null
-  sysctls         = merge({ expire_nodest_conn = var.recommended ? true : null }, local.sysctls)
+  sysctls   = local.sysctls
 }

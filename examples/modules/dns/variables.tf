@@ -64,25 +64,26 @@ variable "track_service_weight" {
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  description = "`fail_open` of lvs_virtual_server. By default, the service fails open only if its check may be wrong."
   type        = any
   default     = null
 }
 
 variable "require_vip" {
-  description = "Whether a server must also respond on the VIP to pass its check. Recommended with dr and tunnel; not supported with nat."
+  description = "Whether a server must also respond on the VIP to pass its check. Not supported with nat. By default, a derived probe tests the VIP."
   type        = bool
-  default     = false
+  default     = null
 }
 
 variable "recommended" {
-  description = "Turns on `recommended` of lvs_virtual_server, connection sync, expire_nodest_conn and require_vip (except with nat)."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
   type        = bool
-  default     = false
+  default     = true
+  nullable    = false
 }
 
 variable "settings" {
-  description = "Whether `recommended` creates lvs_ipvs_settings. A director has one, so use false in a second module."
+  description = "Whether the module may create lvs_ipvs_settings, as `sysctls` requires. A director has one, so use false in a second module."
   type        = bool
   default     = true
 }

@@ -56,6 +56,7 @@ resource "lvs_vrrp_instance" "this" {
   auth_hmac              = local.auth_hmac
   track_interfaces       = local.track_interfaces
   track_scripts          = length(local.all_track_scripts) == 0 ? null : local.all_track_scripts
+  recommended            = var.recommended
   meant                  = local.meant
 
   depends_on = [lvs_ipvs_settings.this] # forward before attracting traffic

@@ -88,8 +88,8 @@ variable "settings" {
 }
 
 variable "recommended" {
-  description = "Sets yield_on, which moves the addresses away from a host that has lost its upstream router."
+  description = "Moves the addresses away from a host that has lost its upstream router."
   type        = bool
-  default     = false
+  default     = true
   nullable    = false
 }

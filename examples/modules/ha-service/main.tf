@@ -10,11 +10,8 @@ terraform {
 }
 
 locals {
-  requires_vip = var.recommended && var.forwarding_method != "nat" && var.health_check != null
-  health_check = [var.health_check, merge({ require_vip = true }, var.health_check)][local.requires_vip ? 1 : 0]
-
   # In OpenTofu, a provider function returns an unknown value for an untyped null.
-  strict_health_check = var.health_check == null ? null : provider::lvs::strict("lvs_virtual_server.health_check", local.health_check)
+  strict_health_check = var.health_check == null ? null : provider::lvs::strict("lvs_virtual_server.health_check", var.health_check)
 }
 
 resource "lvs_vrrp_instance" "this" {
@@ -24,6 +21,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses      = [var.virtual_address]
   advertisement_interval = var.advertisement_interval
   preempt                = var.preempt
+  recommended            = var.recommended
   meant                  = local.meant.lvs_vrrp_instance
 
   unicast = length(var.unicast_addresses) == 0 ? null : true
@@ -63,11 +61,8 @@ resource "lvs_real_server_group" "this" {
 }
 
 resource "lvs_ipvs_settings" "this" {
-  count     = var.settings && anytrue([var.recommended, var.sysctls != null]) ? 1 : 0
+  count     = var.settings && var.sysctls != null ? 1 : 0
   meant     = local.meant.lvs_ipvs_settings
   directors = keys(var.priorities)
-
-  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
-  connection_sync = var.recommended ? { interface = var.interface, sync_id = var.virtual_router_id } : null
-  sysctls         = merge({ expire_nodest_conn = var.recommended ? true : null }, local.sysctls)
+  sysctls   = local.sysctls
 }

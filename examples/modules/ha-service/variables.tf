@@ -50,9 +50,9 @@ variable "protocol" {
 }
 
 variable "scheduler" {
-  description = "IPVS scheduler."
+  description = "IPVS scheduler. Defaults to `wrr`, or to `wlc` with `recommended = false`."
   type        = string
-  default     = "wlc"
+  default     = null
 }
 
 variable "forwarding_method" {
@@ -62,7 +62,7 @@ variable "forwarding_method" {
 }
 
 variable "health_check" {
-  description = "health_check of lvs_virtual_server. By default, a server that accepts connections is healthy. With dr and tunnel, add require_vip = true."
+  description = "health_check of lvs_virtual_server. By default, a server that accepts connections is healthy."
   type        = any
   default     = { tcp = {} }
 }
@@ -92,19 +92,20 @@ variable "sorry_server" {
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  description = "`fail_open` of lvs_virtual_server. By default, the service fails open only if its check may be wrong."
   type        = any
   default     = null
 }
 
 variable "recommended" {
-  description = "Turns on `recommended` of lvs_virtual_server, connection sync, expire_nodest_conn and require_vip (except with nat)."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
   type        = bool
-  default     = false
+  default     = true
+  nullable    = false
 }
 
 variable "settings" {
-  description = "Whether `recommended` creates lvs_ipvs_settings. A director has one, so use false in a second module."
+  description = "Whether the module may create lvs_ipvs_settings, as `sysctls` requires. A director has one, so use false in a second module."
   type        = bool
   default     = true
 }

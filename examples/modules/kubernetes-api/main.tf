@@ -45,5 +45,6 @@ resource "lvs_vrrp_instance" "this" {
   auth_hmac              = local.auth_hmac
   track_interfaces       = local.track_interfaces
   notify                 = local.notify
+  recommended            = var.recommended
   meant                  = var.meant
 }

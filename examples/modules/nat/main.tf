@@ -11,7 +11,7 @@ terraform {
 }
 
 locals {
-  track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
+  track_service_weight = coalesce(var.track_service_weight, var.recommended ? -60 : 0)
 
   networks = {
     for side, network in { outside = var.outside, inside = var.inside } : side => merge(network, {
@@ -34,6 +34,7 @@ resource "lvs_vrrp_instance" "this" {
   sync_group             = var.name
   advertisement_interval = var.advertisement_interval
   preempt                = var.preempt
+  recommended            = var.recommended
   meant                  = local.meant.lvs_vrrp_instance
 
   unicast = length(each.value.unicast_addresses) == 0 ? null : true
@@ -41,7 +42,7 @@ resource "lvs_vrrp_instance" "this" {
     for name, priority in var.priorities : name => { priority = priority, unicast_address = lookup(each.value.unicast_addresses, name, null) }
   }
 
-  # With track_service_weight, fail over if this director cannot reach any real server.
+  # Fail over if this director cannot reach any real server.
   track_virtual_servers = local.track_service_weight == 0 ? null : { (lvs_virtual_server.this.name) = { weight = local.track_service_weight } }
 }
 
@@ -50,9 +51,11 @@ resource "lvs_ipvs_settings" "this" {
   meant     = local.meant.lvs_ipvs_settings
   directors = keys(var.priorities)
 
-  # With connection sync, established connections survive a failover.
-  connection_sync = { interface = local.networks.inside.interface, sync_id = var.inside.virtual_router_id }
-  sysctls         = merge({ ip_forward = true, expire_nodest_conn = var.recommended && var.expire_nodest_conn == null ? true : var.expire_nodest_conn }, local.sysctls)
+  # The directors derive forwarding only for responses, but they are also the gateway for the servers' own traffic.
+  sysctls = merge({ ip_forward = true, expire_nodest_conn = var.expire_nodest_conn }, local.sysctls)
+
+  # A recommended virtual server syncs its connections over the API.
+  connection_sync = var.recommended ? null : { interface = local.networks.inside.interface, sync_id = var.inside.virtual_router_id }
 }
 
 resource "lvs_virtual_server" "this" {

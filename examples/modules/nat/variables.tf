@@ -15,9 +15,9 @@ variable "priorities" {
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities, for example -60. 0 disables tracking."
+  description = "Added to a director's priority while the service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities. 0 disables tracking. Defaults to -60, or to 0 with `recommended = false`."
   type        = number
-  default     = 0
+  default     = null
 }
 
 variable "outside" {
@@ -78,27 +78,28 @@ variable "health_check" {
 }
 
 variable "settings" {
-  description = "Whether the module turns on IP forwarding and connection sync. A director has one lvs_ipvs_settings, so use false in a second module."
+  description = "Whether the module turns on IP forwarding, and multicast sync with `recommended = false`. A director has one lvs_ipvs_settings, so use false in a second module."
   type        = bool
   default     = true
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  description = "`fail_open` of lvs_virtual_server. By default, the service fails open only if its check may be wrong."
   type        = any
   default     = null
 }
 
 variable "expire_nodest_conn" {
-  description = "Whether to move clients that reuse their source port, such as NFS and busy proxies, off a failed server. `null` keeps the host's value. Requires `settings`."
+  description = "Whether to move clients that reuse their source port, such as NFS and busy proxies, off a failed server. By default, `recommended` derives it. Requires `settings`."
   type        = bool
   default     = null
 }
 
 variable "recommended" {
-  description = "Turns on `recommended` of lvs_virtual_server, expire_nodest_conn and a track_service_weight of -60."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
   type        = bool
-  default     = false
+  default     = true
+  nullable    = false
 }
 
 variable "clients" {

@@ -51,7 +51,7 @@ variable "service_ports" {
 variable "recommended" {
   description = "Keeps the VIP away from a host whose service fails repeatedly or that has lost its router, and lets open connections finish after a planned move."
   type        = bool
-  default     = false
+  default     = true
   nullable    = false
 }
 

@@ -10,7 +10,7 @@ terraform {
 }
 
 locals {
-  track_service_weight = var.recommended && var.track_service_weight == 0 ? -60 : var.track_service_weight
+  track_service_weight = coalesce(var.track_service_weight, var.recommended ? -60 : 0)
 
   # An omitted key is null.
   services = { for name, service in var.services : name => merge({ for key in local.service_keys : key => null }, service) }
@@ -27,6 +27,7 @@ resource "lvs_vrrp_instance" "this" {
   virtual_addresses      = var.virtual_addresses
   advertisement_interval = var.advertisement_interval
   preempt                = var.preempt
+  recommended            = var.recommended
   meant                  = local.meant.lvs_vrrp_instance
 
   unicast = length(var.unicast_addresses) == 0 ? null : true
@@ -34,7 +35,7 @@ resource "lvs_vrrp_instance" "this" {
     for name, priority in var.priorities : name => { priority = priority, unicast_address = lookup(var.unicast_addresses, name, null) }
   }
 
-  # With track_service_weight, fail over if this director cannot reach any real server of a service.
+  # Fail over if this director cannot reach any real server of a service.
   track_virtual_servers = local.track_service_weight == 0 ? null : { for service in lvs_virtual_server.this : service.name => { weight = local.track_service_weight } }
 }
 
@@ -44,7 +45,7 @@ resource "lvs_virtual_server" "this" {
   address           = local.address[each.key]
   port              = each.value.port
   protocol          = local.protocol[each.key]
-  scheduler         = coalesce(each.value.scheduler, "wlc")
+  scheduler         = each.value.scheduler
   forwarding_method = var.forwarding_method
   clients           = each.value.clients == null ? null : provider::lvs::strict("lvs_virtual_server.clients", each.value.clients)
   persistence       = each.value.persistence == null ? null : { timeout = each.value.persistence }
@@ -58,9 +59,10 @@ resource "lvs_virtual_server" "this" {
     interval = coalesce(each.value.check_interval, "2s")
     tcp      = local.protocol[each.key] == "tcp" && each.value.http_path == null ? {} : null
     http     = each.value.http_path == null ? null : { path = each.value.http_path }
+    udp      = local.protocol[each.key] == "udp" && each.value.http_path == null && var.recommended ? {} : null
     ping     = local.protocol[each.key] == "tcp" ? null : {}
 
-    require_vip = var.require_vip || var.recommended && var.forwarding_method != "nat"
+    require_vip = var.require_vip
   }
 }
 
@@ -73,11 +75,8 @@ resource "lvs_real_server_group" "this" {
 }
 
 resource "lvs_ipvs_settings" "this" {
-  count     = var.settings && anytrue([var.recommended, var.sysctls != null]) ? 1 : 0
+  count     = var.settings && var.sysctls != null ? 1 : 0
   meant     = local.meant.lvs_ipvs_settings
   directors = keys(var.priorities)
-
-  # Open connections survive a failover, and clients that reuse their source port leave a failed server.
-  connection_sync = var.recommended ? { interface = var.interface, sync_id = var.virtual_router_id } : null
-  sysctls         = merge({ expire_nodest_conn = var.recommended ? true : null }, local.sysctls)
+  sysctls   = local.sysctls
 }

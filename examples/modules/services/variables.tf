@@ -25,13 +25,13 @@ variable "priorities" {
 }
 
 variable "track_service_weight" {
-  description = "Added to a director's priority while any service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities, for example -60. 0 disables tracking."
+  description = "Added to a director's priority while any service is down on it, -253 to 0. To cause a failover, it must outweigh the difference between the priorities. 0 disables tracking. Defaults to -60, or to 0 with `recommended = false`."
   type        = number
-  default     = 0
+  default     = null
 }
 
 variable "services" {
-  description = "Services by name. Only port and servers (each as address:port) are required. The other keys are `address` (the first VIP), `protocol` (`tcp`), `scheduler` (`wlc`), `persistence` (a timeout), `http_path`, `check_interval` (`2s`), and `fail_open` and `clients` as in `lvs_virtual_server`."
+  description = "Services by name. Only port and servers (each as address:port) are required. The other keys are `address` (the first VIP), `protocol` (`tcp`), `scheduler` (`wrr`), `persistence` (a timeout), `http_path`, `check_interval` (`2s`), and `fail_open` and `clients` as in `lvs_virtual_server`."
   type        = any
 
   validation {
@@ -63,19 +63,20 @@ variable "forwarding_method" {
 }
 
 variable "require_vip" {
-  description = "Whether a server must also respond on the VIP to pass its check. Recommended with dr and tunnel; not supported with nat."
+  description = "Whether a server must also respond on the VIP to pass its check. Not supported with nat. By default, a derived probe tests the VIP."
   type        = bool
-  default     = false
+  default     = null
 }
 
 variable "recommended" {
-  description = "Turns on `recommended` of lvs_virtual_server, connection sync, expire_nodest_conn, require_vip (except with nat) and a track_service_weight of -60."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
   type        = bool
-  default     = false
+  default     = true
+  nullable    = false
 }
 
 variable "settings" {
-  description = "Whether `recommended` creates lvs_ipvs_settings. A director has one, so use false in a second module."
+  description = "Whether the module may create lvs_ipvs_settings, as `sysctls` requires. A director has one, so use false in a second module."
   type        = bool
   default     = true
 }

@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "this" {
   interface              = var.interface
   advertisement_interval = var.advertisement_interval
   preempt                = var.preempt
+  recommended            = var.recommended
   meant                  = local.meant.lvs_vrrp_instance
 
   unicast = length(var.unicast_addresses) == 0 ? null : true
@@ -42,13 +43,13 @@ resource "lvs_ipvs_settings" "this" {
   meant     = local.meant.lvs_ipvs_settings
   directors = keys(var.priorities)
 
-  # Open connections and their source ports survive a failover.
-  connection_sync = { interface = var.interface, sync_id = var.virtual_router_id }
+  # A recommended virtual server syncs its connections over the API, and derives expire_nodest_conn.
+  connection_sync = var.recommended ? null : { interface = var.interface, sync_id = var.virtual_router_id }
 
   sysctls = merge({
     ip_forward         = local.ipv6 ? null : true
     ipv6_forward       = local.ipv6 ? true : null
-    expire_nodest_conn = true # move clients that reuse their source port off a failed server
+    expire_nodest_conn = var.recommended ? null : true
   }, local.sysctls)
 }
 

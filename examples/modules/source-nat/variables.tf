@@ -11,7 +11,7 @@ variable "priorities" {
 }
 
 variable "virtual_router_id" {
-  description = "VRID, 1 to 255, unique on the network. It is also the connection sync ID."
+  description = "VRID, 1 to 255, unique on the network."
   type        = number
 }
 
@@ -26,7 +26,7 @@ variable "servers" {
 }
 
 variable "interface" {
-  description = "Interface for the VIP and for connection sync."
+  description = "Network interface for the VIP."
   type        = string
   default     = "eth0"
 }
@@ -44,7 +44,7 @@ variable "health_check" {
 }
 
 variable "fail_open" {
-  description = "Keeps sending traffic to failing servers while none passes, or fewer than below_percent. Off by default. Set `{}`, or `{ below_percent = 50 }`."
+  description = "`fail_open` of lvs_virtual_server. By default, the service fails open only if its check may be wrong."
   type        = any
   default     = null
 }
@@ -56,13 +56,14 @@ variable "track_service_weight" {
 }
 
 variable "recommended" {
-  description = "Sets `recommended` of lvs_virtual_server. An agent of 0.9.0 requires false."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
   type        = bool
   default     = true
+  nullable    = false
 }
 
 variable "settings" {
-  description = "Whether the module turns on IP forwarding and connection sync. A director has one lvs_ipvs_settings, so use false in a second module."
+  description = "Whether the module turns on IP forwarding, and multicast sync with `recommended = false`. A director has one lvs_ipvs_settings, so use false in a second module."
   type        = bool
   default     = true
 }

@@ -9,7 +9,6 @@ resource "lvs_ipvs_settings" "all" {
   }
   sysctls = {
     conn_reuse_mode           = 1
-    expire_nodest_conn        = true
-    expire_quiescent_template = true
+    expire_quiescent_template = false # persistent clients stay on a drained server
   }
 }

@@ -2,7 +2,6 @@ resource "lvs_virtual_server" "web" {
   name              = "web"
   address           = "192.0.2.100"
   port              = 80
-  scheduler         = "wrr"
   forwarding_method = "dr"
 
   health_check = {
@@ -14,9 +13,6 @@ resource "lvs_virtual_server" "web" {
       path            = "/healthz"
       expected_status = ["200-299"]
     }
-
-    # A server that has lost the VIP fails the check.
-    require_vip = true
   }
 
   # With fewer than two healthy servers of weight 1, the service is down and the sorry server takes over.

@@ -11,7 +11,6 @@ resource "lvs_vrrp_instance" "web" {
   }
 
   # Fail over if the active director loses its web server or its router.
-  yield_on = ["service", "network"]
   track_scripts = {
     (lvs_check_script.web.name) = { weight = -60 }
   }

@@ -18,20 +18,30 @@ run "only_the_primary_holds_the_vip" {
   }
 }
 
-run "older_agents_accept_the_defaults" {
+run "not_recommended" {
   command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = !lvs_vrrp_instance.this.recommended
+    error_message = "The instance must be plain VRRP."
+  }
 
   assert {
     condition     = lvs_vrrp_instance.this.yield_on == null
-    error_message = "yield_on must stay unset by default."
+    error_message = "yield_on must stay unset."
   }
 }
 
 run "recommended_fences_a_former_primary" {
   command = plan
 
-  variables {
-    recommended = true
+  assert {
+    condition     = lvs_vrrp_instance.this.recommended
+    error_message = "The instance must be recommended by default."
   }
 
   assert {

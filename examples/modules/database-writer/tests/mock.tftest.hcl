@@ -54,29 +54,6 @@ run "requires_the_vip" {
   }
 }
 
-run "recommended" {
-  command = plan
-
-  variables {
-    recommended = true
-  }
-
-  assert {
-    condition     = lvs_ipvs_settings.this[0].connection_sync.interface == "eth0" && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
-    error_message = "Connections must be synchronized, and must leave a failed server."
-  }
-
-  assert {
-    condition     = lvs_virtual_server.this.health_check.require_vip
-    error_message = "The check must test the VIP."
-  }
-
-  assert {
-    condition     = lvs_vrrp_instance.this.track_virtual_servers["db"].weight == -60
-    error_message = "A director's priority must drop while its service is down."
-  }
-}
-
 run "logs_in_over_tls" {
   command = plan
 
@@ -106,4 +83,72 @@ run "rejects_a_login_without_an_engine" {
   }
 
   expect_failures = [var.engine]
+}
+
+run "recommended" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this.recommended && lvs_virtual_server.this.recommended
+    error_message = "The resources must be recommended by default."
+  }
+
+  assert {
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.track_virtual_servers["db"].weight == -60
+    error_message = "A director's priority must drop while its service is down."
+  }
+}
+
+run "not_recommended" {
+  command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = !lvs_vrrp_instance.this.recommended && !lvs_virtual_server.this.recommended
+    error_message = "The resources must be plain VRRP and IPVS."
+  }
+
+  assert {
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.track_virtual_servers == null
+    error_message = "The service must not be tracked."
+  }
+}
+
+run "without_tracking" {
+  command = plan
+
+  variables {
+    track_service_weight = 0
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.track_virtual_servers == null
+    error_message = "A weight of 0 must disable service tracking."
+  }
+}
+
+run "explicitly_recommended" {
+  command = plan
+
+  variables {
+    recommended = true
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn && lvs_ipvs_settings.this[0].connection_sync == null
+    error_message = "The fence must keep expire_nodest_conn during an upgrade."
+  }
 }

@@ -44,17 +44,36 @@ run "requires_the_vip" {
 run "recommended" {
   command = plan
 
+  assert {
+    condition     = lvs_vrrp_instance.this.recommended && lvs_virtual_server.this["udp"].recommended
+    error_message = "The resources must be recommended by default."
+  }
+
+  assert {
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
+  }
+}
+
+run "not_recommended" {
+  command = plan
+
   variables {
-    recommended = true
+    recommended = false
   }
 
   assert {
-    condition     = lvs_ipvs_settings.this[0].connection_sync.interface == "eth0" && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
-    error_message = "Connections must be synchronized, and must leave a failed server."
+    condition     = !lvs_vrrp_instance.this.recommended && !lvs_virtual_server.this["udp"].recommended
+    error_message = "The resources must be plain VRRP and IPVS."
   }
 
   assert {
-    condition     = lvs_virtual_server.this["udp"].health_check.require_vip
-    error_message = "The check must test the VIP."
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["udp"].scheduler == "rr"
+    error_message = "The queries must go to the servers in turn."
   }
 }

@@ -18,20 +18,30 @@ run "addresses_move_together" {
   }
 }
 
-run "older_agents_accept_the_defaults" {
+run "not_recommended" {
   command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = !lvs_vrrp_instance.this["outside"].recommended
+    error_message = "The instance must be plain VRRP."
+  }
 
   assert {
     condition     = lvs_vrrp_instance.this["outside"].yield_on == null
-    error_message = "yield_on must stay unset by default."
+    error_message = "yield_on must stay unset."
   }
 }
 
 run "recommended_follows_the_network" {
   command = plan
 
-  variables {
-    recommended = true
+  assert {
+    condition     = lvs_vrrp_instance.this["outside"].recommended
+    error_message = "The instance must be recommended by default."
   }
 
   assert {

@@ -14,7 +14,7 @@ run "address_and_servers" {
 
   assert {
     condition     = lvs_virtual_server.this.fail_open == null
-    error_message = "Fail open must be off by default."
+    error_message = "fail_open must be left to the directors."
   }
 
   assert {
@@ -60,29 +60,6 @@ run "fallbacks" {
   }
 }
 
-run "recommended" {
-  command = plan
-
-  variables {
-    recommended = true
-  }
-
-  assert {
-    condition     = lvs_virtual_server.this.recommended
-    error_message = "The virtual server must be recommended."
-  }
-
-  assert {
-    condition     = lvs_ipvs_settings.this[0].connection_sync.interface == "eth0" && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
-    error_message = "Connections must be synchronized, and must leave a failed server."
-  }
-
-  assert {
-    condition     = lvs_virtual_server.this.health_check.require_vip
-    error_message = "The check must test the VIP."
-  }
-}
-
 run "without_a_health_check" {
   command = plan
 
@@ -93,5 +70,37 @@ run "without_a_health_check" {
   assert {
     condition     = lvs_virtual_server.this.health_check == null
     error_message = "With health_check = null, the virtual server must have no health check."
+  }
+}
+
+run "recommended" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this.recommended && lvs_virtual_server.this.recommended
+    error_message = "The resources must be recommended by default."
+  }
+
+  assert {
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
+  }
+}
+
+run "not_recommended" {
+  command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = !lvs_vrrp_instance.this.recommended && !lvs_virtual_server.this.recommended
+    error_message = "The resources must be plain VRRP and IPVS."
+  }
+
+  assert {
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
   }
 }

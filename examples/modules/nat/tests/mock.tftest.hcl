@@ -41,29 +41,6 @@ run "a_second_module_leaves_the_settings" {
   }
 }
 
-run "recommended" {
-  command = plan
-
-  variables {
-    recommended = true
-  }
-
-  assert {
-    condition     = lvs_virtual_server.this.recommended
-    error_message = "The virtual server must be recommended."
-  }
-
-  assert {
-    condition     = lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
-    error_message = "Connections must leave a failed server."
-  }
-
-  assert {
-    condition     = lvs_vrrp_instance.this["outside"].track_virtual_servers["web"].weight == -60
-    error_message = "A director's priority must drop while its service is down."
-  }
-}
-
 run "without_a_health_check" {
   command = plan
 
@@ -74,5 +51,65 @@ run "without_a_health_check" {
   assert {
     condition     = lvs_virtual_server.this.health_check == null
     error_message = "With health_check = null, the virtual server must have no health check."
+  }
+}
+
+run "recommended" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this["outside"].recommended && lvs_virtual_server.this.recommended
+    error_message = "The resources must be recommended by default."
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].sysctls.ip_forward && lvs_ipvs_settings.this[0].connection_sync == null && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn == null
+    error_message = "The module must set only forwarding, and leave the rest to the directors."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this["outside"].track_virtual_servers["web"].weight == -60
+    error_message = "A director's priority must drop while its service is down."
+  }
+}
+
+run "not_recommended" {
+  command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = !lvs_vrrp_instance.this["outside"].recommended && !lvs_virtual_server.this.recommended
+    error_message = "The resources must be plain VRRP and IPVS."
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].sysctls.ip_forward && lvs_ipvs_settings.this[0].connection_sync != null
+    error_message = "Forwarding and multicast sync must be on."
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn == null
+    error_message = "The host's expire_nodest_conn must stay."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this["outside"].track_virtual_servers == null
+    error_message = "The service must not be tracked."
+  }
+}
+
+run "without_tracking" {
+  command = plan
+
+  variables {
+    track_service_weight = 0
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this["outside"].track_virtual_servers == null
+    error_message = "A weight of 0 must disable service tracking."
   }
 }

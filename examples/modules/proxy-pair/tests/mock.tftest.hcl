@@ -17,20 +17,30 @@ run "a_failing_check_moves_the_vip" {
   }
 }
 
-run "older_agents_accept_the_defaults" {
+run "not_recommended" {
   command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = !lvs_vrrp_instance.this.recommended
+    error_message = "The instance must be plain VRRP."
+  }
 
   assert {
     condition     = lvs_vrrp_instance.this.yield_on == null && lvs_vrrp_instance.this.drain_timeout == null
-    error_message = "yield_on and drain_timeout must stay unset by default."
+    error_message = "yield_on and drain_timeout must stay unset."
   }
 }
 
 run "recommended_follows_the_service_and_the_network" {
   command = plan
 
-  variables {
-    recommended = true
+  assert {
+    condition     = lvs_vrrp_instance.this.recommended
+    error_message = "The instance must be recommended by default."
   }
 
   assert {

@@ -48,22 +48,64 @@ run "requires_the_vip" {
 run "recommended" {
   command = plan
 
-  variables {
-    recommended = true
+  assert {
+    condition     = lvs_vrrp_instance.this.recommended && lvs_virtual_server.this["web"].recommended
+    error_message = "The resources must be recommended by default."
   }
 
   assert {
-    condition     = lvs_ipvs_settings.this[0].connection_sync.interface == "eth0" && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
-    error_message = "Connections must be synchronized, and must leave a failed server."
-  }
-
-  assert {
-    condition     = lvs_virtual_server.this["web"].health_check.require_vip
-    error_message = "The check must test the VIP."
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
   }
 
   assert {
     condition     = lvs_vrrp_instance.this.track_virtual_servers["web"].weight == -60
     error_message = "A director's priority must drop while its service is down."
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["ntp"].health_check.udp != null && lvs_virtual_server.this["ntp"].health_check.ping != null
+    error_message = "The check of a UDP service must detect a closed port and a dead host."
+  }
+}
+
+run "not_recommended" {
+  command = plan
+
+  variables {
+    recommended = false
+  }
+
+  assert {
+    condition     = !lvs_vrrp_instance.this.recommended && !lvs_virtual_server.this["web"].recommended
+    error_message = "The resources must be plain VRRP and IPVS."
+  }
+
+  assert {
+    condition     = length(lvs_ipvs_settings.this) == 0
+    error_message = "The module must not conflict with the caller's lvs_ipvs_settings."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.track_virtual_servers == null
+    error_message = "The service must not be tracked."
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["ntp"].health_check.udp == null
+    error_message = "A UDP service must have only a ping."
+  }
+}
+
+run "without_tracking" {
+  command = plan
+
+  variables {
+    track_service_weight = 0
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.track_virtual_servers == null
+    error_message = "A weight of 0 must disable service tracking."
   }
 }

@@ -45,6 +45,20 @@ run "without_a_health_check" {
   }
 }
 
+run "recommended" {
+  command = plan
+
+  assert {
+    condition     = lvs_vrrp_instance.this.recommended && lvs_virtual_server.this.recommended
+    error_message = "The resources must be recommended by default."
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].sysctls.ip_forward && lvs_ipvs_settings.this[0].connection_sync == null && lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn == null
+    error_message = "The module must set only forwarding, and leave the rest to the directors."
+  }
+}
+
 run "not_recommended" {
   command = plan
 
@@ -53,7 +67,17 @@ run "not_recommended" {
   }
 
   assert {
-    condition     = lvs_virtual_server.this.recommended == false
-    error_message = "The virtual server must be plain IPVS."
+    condition     = !lvs_vrrp_instance.this.recommended && !lvs_virtual_server.this.recommended
+    error_message = "The resources must be plain VRRP and IPVS."
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].sysctls.ip_forward && lvs_ipvs_settings.this[0].connection_sync != null
+    error_message = "Forwarding and multicast sync must be on."
+  }
+
+  assert {
+    condition     = lvs_ipvs_settings.this[0].sysctls.expire_nodest_conn
+    error_message = "Connections must leave a failed server."
   }
 }

@@ -59,8 +59,7 @@ type deployment struct {
 // newDeployment makes the network, and installs the agents and the example with these variables. It starts no agent.
 func newDeployment(t *testing.T, example string, variables map[string]string) *deployment {
 	t.Helper()
-	readers := example == "database-primary" // a full primary keeps its VIP only if it can read the other director
-	return newDeploymentOf(t, filepath.Join(dir, example), fixture.Config{IPv6: true, Readers: readers}, variables)
+	return newDeploymentOf(t, filepath.Join(dir, example), fixture.Config{IPv6: true, Readers: true}, variables)
 }
 
 // newDeploymentOf is newDeployment for any configuration. The test fails unless it ends with wantSettled.

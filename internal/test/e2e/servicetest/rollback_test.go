@@ -36,10 +36,10 @@ func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 
 	p.upgrade(t, p.d1)
 	p.changeWeights(t, p.oldTerraform, 3)
-	p.applyOneChange(t) // recommended, which is the new provider's default
+	p.applyRecommended(t) // recommended, which is the new provider's default
 
 	p.turnOffRecommended(t)
-	p.applyOneChange(t)
+	p.applyRecommended(t)
 	p.rollBack(t, p.d2, "Roll back the agent")
 	p.changeWeights(t, "terraform", 4)
 	p.rollBack(t, p.d1, "Roll back the agent")
@@ -156,14 +156,15 @@ func (p *releasedPair) changeWeights(t *testing.T, terraform string, weight int)
 // turnOffRecommended edits the configuration as the runbook requires. The provider of the previous release rejects the result.
 func (p *releasedPair) turnOffRecommended(t *testing.T) {
 	t.Helper()
-	const override = "resource \"lvs_virtual_server\" \"echo\" {\n  recommended = false\n}\n"
+	const override = "resource \"lvs_virtual_server\" \"echo\" {\n  recommended = false\n}\n" +
+		"resource \"lvs_vrrp_instance\" \"web\" {\n  recommended = false\n}\n"
 	must(t, os.WriteFile(filepath.Join(p.guide.shell.Dir(), "recommended_override.tf"), []byte(override), 0o600))
 }
 
-// applyOneChange runs the new provider, which must update one resource, and then plan nothing.
-func (p *releasedPair) applyOneChange(t *testing.T) {
+// applyRecommended runs the new provider, which must update the instance and the virtual server, and then plan nothing.
+func (p *releasedPair) applyRecommended(t *testing.T) {
 	t.Helper()
-	p.guide.run(t, guideCommand{prompt: "$", line: "terraform apply", prints: "0 added, 1 changed, 0 destroyed"})
+	p.guide.run(t, guideCommand{prompt: "$", line: "terraform apply", prints: "0 added, 2 changed, 0 destroyed"})
 	p.wantNoChanges(t, "terraform")
 }
 

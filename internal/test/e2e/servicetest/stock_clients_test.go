@@ -16,7 +16,7 @@ func (s *stockSite) allowedClients(t *testing.T, g guide) {
 	}
 	file := filepath.Join(g.shell.Dir(), "web.tf")
 	text, err := os.ReadFile(file)
-	restricted := strings.Replace(string(text), "scheduler", "clients = { allow = [\"192.0.2.4/32\"] }\nscheduler", 1)
+	restricted := strings.Replace(string(text), "health_check", "clients = { allow = [\"192.0.2.4/32\"] }\nhealth_check", 1)
 	must(t, err, os.WriteFile(file, []byte(restricted), 0o600))
 	g.run(t, guideCommand{prompt: "$", line: "terraform apply -auto-approve -var interface=eth0", prints: "1 changed"})
 	s.wantOnlyAllowedClientServed(t)

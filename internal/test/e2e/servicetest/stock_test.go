@@ -65,7 +65,7 @@ func withoutProxy(t *testing.T, dir string, commands []guideCommand) (kept []gui
 	t.Helper()
 	file := filepath.Join(dir, "main.tf")
 	text, err := os.ReadFile(file)
-	check := regexp.MustCompile(`(?s:resource "lvs_check_script".*?\n}|track_scripts.*?\n  })|service_ports.*|"service", `)
+	check := regexp.MustCompile(`(?s:resource "lvs_check_script".*?\n}|track_scripts.*?\n  })|service_ports.*`)
 	must(t, err, os.WriteFile(file, check.ReplaceAll(text, nil), 0o600))
 	skipped := regexp.MustCompile(`nginx|vip\.pem|doctor`) // the test runs doctor afterward
 	for _, c := range commands {
