@@ -163,6 +163,12 @@ func appliedExamples() []string {
 	}
 }
 
+// isExcerpt reports whether an example only shows how to write an attribute or a resource, and omits the rest of a service.
+func isExcerpt(example string) bool {
+	isReference := strings.HasPrefix(example, "resources/") || strings.HasPrefix(example, "data-sources/")
+	return isReference || example == "guides/vrrp" || example == "guides/limits"
+}
+
 // addOmitted adds what an example leaves to the reader, such as its real servers, so that its plan has no reason to warn.
 func (w workspace) addOmitted(t *testing.T, example string) {
 	t.Helper()
@@ -176,11 +182,16 @@ func (w workspace) addOmitted(t *testing.T, example string) {
 	w.write(t, "omitted.tf", string(text))
 }
 
-// wantQuietPlan checks the plan of an applied example.
-func wantQuietPlan(t *testing.T, plan string) {
+// wantQuietPlan checks the plan of an applied example. An excerpt may only be warned that it omits a tracker.
+func wantQuietPlan(t *testing.T, example, plan string) {
 	t.Helper()
+	const misconfigured = "VRRP Instance May Be Misconfigured"
+	lacksOnlyTrackers := strings.Count(plan, misconfigured) == strings.Count(plan, `"no_tracker"`) && !strings.Contains(plan, "similar warning")
+
 	for _, title := range director.Warnings(plan) {
-		t.Errorf("people copy this example, but its plan warns with %q:\n%s", title, plan)
+		if isExpected := isExcerpt(example) && title == misconfigured && lacksOnlyTrackers; !isExpected {
+			t.Errorf("people copy this example, but its plan warns with %q:\n%s", title, plan)
+		}
 	}
 }
 
@@ -216,7 +227,7 @@ func TestExamplesAreAppliedOnceAndDestroyed(t *testing.T) {
 			if !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)
 			}
-			wantQuietPlan(t, output)
+			wantQuietPlan(t, example, output)
 			w.must(t, "destroy", "-auto-approve")
 			for name, d := range directors {
 				if got := d.store.Desired(); len(got.VRRPInstances)+len(got.VirtualServers)+len(got.RealServers)+

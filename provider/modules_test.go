@@ -124,7 +124,7 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 			if !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)
 			}
-			wantQuietPlan(t, output)
+			wantQuietPlan(t, "modules/"+name, output)
 			w.must(t, "destroy", "-auto-approve")
 		})
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
@@ -84,7 +85,7 @@ func countResponses(connections []net.Conn) map[string]int {
 }
 
 func TestExampleKeepsConnectionsToNginx(t *testing.T) {
-	s := newSite(t, "")
+	s := newSiteOf(t, fixture.Config{IPv6: true, Readers: true})
 	w := s.example(t)
 	for _, d := range s.Directors {
 		if output, err := s.command(t, d, "doctor"); err != nil {
@@ -128,7 +129,7 @@ func TestExampleKeepsConnectionsToNginx(t *testing.T) {
 }
 
 func TestApplyRejectsChangesThatWouldStopTheService(t *testing.T) {
-	s := newSite(t, "")
+	s := newSiteOf(t, fixture.Config{IPv6: true, Readers: true})
 	w := s.example(t)
 	edit := func(old, replacement string) {
 		t.Helper()
