@@ -55,6 +55,7 @@ func TestMembersOfEqualPriorityAreAWarning(t *testing.T) {
 	}
 }
 
+// With recommended, only a plan can tell: see TestIdleWeightsFailThePlanUnlessSomethingElseMovesTheVIPs.
 func TestWeightWithoutPreemptionIsAWarning(t *testing.T) {
 	t.Parallel()
 	w := quickWorkspace(t, "testdata/gateway", providerBlock(newDirectors(t, "d1", "d2")))
@@ -63,7 +64,7 @@ func TestWeightWithoutPreemptionIsAWarning(t *testing.T) {
 		track: false, track + "\npreempt = false": true, "track_scripts = { gateway = {} }\npreempt = false": false,
 		track + "\npreempt = false\nmeant = [\"weight_without_preempt\"]": false,
 	} {
-		w.write(t, "instance.tf", replaceOnce(t, goodInstance, track, lines))
+		w.write(t, "instance.tf", replaceOnce(t, goodInstance, track, lines+"\nrecommended = false"))
 		if output := strings.Join(strings.Fields(w.must(t, "validate")), " "); strings.Contains(output, "never causes a failover") != want {
 			t.Errorf("with %s:\n%s", lines, output)
 		}
@@ -86,7 +87,7 @@ func TestWeightThatCannotCloseTheGapIsAWarning(t *testing.T) {
 		small + `yield_on = ["service"]`:                       false,
 		small + `meant = ["weight_too_small"]`:                 false,
 	} {
-		w.write(t, "instance.tf", replaceOnce(t, goodInstance, track, lines))
+		w.write(t, "instance.tf", replaceOnce(t, goodInstance, track, lines+"\nrecommended = false"))
 
 		output := strings.Join(strings.Fields(w.must(t, "validate")), " ")
 		if strings.Contains(output, "never causes a failover between the priorities 150 and 100") != want {

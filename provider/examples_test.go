@@ -185,11 +185,8 @@ func (w workspace) addOmitted(t *testing.T, example string) {
 // wantQuietPlan checks the plan of an applied example. An excerpt may only be warned that it omits a tracker.
 func wantQuietPlan(t *testing.T, example, plan string) {
 	t.Helper()
-	const misconfigured = "VRRP Instance May Be Misconfigured"
-	lacksOnlyTrackers := strings.Count(plan, misconfigured) == strings.Count(plan, `"no_tracker"`) && !strings.Contains(plan, "similar warning")
-
 	for _, title := range director.Warnings(plan) {
-		if isExpected := isExcerpt(example) && title == misconfigured && lacksOnlyTrackers; !isExpected {
+		if isExpected := isExcerpt(example) && strings.HasSuffix(title, adviceSummary); !isExpected {
 			t.Errorf("people copy this example, but its plan warns with %q:\n%s", title, plan)
 		}
 	}

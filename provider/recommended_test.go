@@ -35,7 +35,7 @@ func TestEveryWayInMeetsTheRequirements(t *testing.T) {
 			copyModules(t, w.dir)
 			w.write(t, "main.tf", text)
 			w.must(t, "get")
-			if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, "May Be Misconfigured") {
+			if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, adviceSummary) || strings.Contains(output, "May Be Misconfigured") {
 				t.Errorf("the first apply has advice:\n%s", output)
 			}
 

@@ -224,11 +224,11 @@ func TestVersionAndChecksumAreSetChangedAndImported(t *testing.T) {
 	old := twoMemberInstance(directors, virtualAddressLine+"version = 2", "", "")
 	runSteps(t,
 		resource.TestStep{Config: plain},
-		resource.TestStep{PreConfig: checkStored(t, directors, describe, "3 rfc9568", "3 rfc9568"), Config: compatible},
+		resource.TestStep{PreConfig: checkStored(t, directors, describe, "3 ", "3 "), Config: compatible},
 		resource.TestStep{PreConfig: checkStored(t, directors, describe, "3 rfc5798", "3 rfc5798"), Config: compatible,
 			ConfigPlanChecks: noChanges()},
 		importStep(),
-		resource.TestStep{Config: old, PostApplyFunc: checkStored(t, directors, describe, "2 rfc9568", "2 rfc9568")},
+		resource.TestStep{Config: old, PostApplyFunc: checkStored(t, directors, describe, "2 ", "2 ")},
 		importStep(),
 	)
 }

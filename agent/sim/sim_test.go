@@ -167,7 +167,8 @@ func TestKnownFailuresStillOccur(t *testing.T) {
 }
 
 func TestOracleNoticesAnUnverifiedMistake(t *testing.T) {
-	report, _ := simulate(t, 1, model.Job{Unverified: true, Sequence: parse(t, "single/group/1: virtual_server.health_check.http.path=/health")})
+	const mistake = "single/group/1: virtual_server.recommended=false; virtual_server.health_check.http.path=/health"
+	report, _ := simulate(t, 1, model.Job{Unverified: true, Sequence: parse(t, mistake)})
 	for _, rule := range []string{"mistakes fail", "new connections are served"} {
 		if !slices.ContainsFunc(report.Violations, func(v model.Violation) bool { return v.Rule == rule }) {
 			t.Errorf("the violations %v lack %q", report.Violations, rule)

@@ -60,6 +60,7 @@ var (
 	notRecommended = addition{"#service", `recommended = false`}
 	following      = addition{"#service", `follow = lvs_vrrp_instance.web.name`}
 	persistent     = addition{"#service", `persistence = { timeout = "5m" }`}
+	neverOpen      = addition{"#service", `fail_open = { enabled = false }`}
 	removing       = addition{"#service", `on_failure = "remove"`}
 	fencing        = addition{"#service", "on_failure = \"remove\"\ndrain_timeout = \"0s\""}
 	otherFamily    = addition{"#servers", `"[2001:db8::21]:80" = { forwarding_method = "tunnel", weight = 0 }`}

@@ -144,7 +144,7 @@ const checkTime = 10 * time.Second
 func TestBackupKeepsItsCopiesThroughAFailureOfItsOwnChecks(t *testing.T) {
 	for transport, sync := range transports {
 		t.Run(transport, func(t *testing.T) {
-			withSynced(t, []addition{removing, settings(sync, expiresOrphan)}, func(c *cluster) {
+			withSynced(t, []addition{removing, neverOpen, settings(sync, expiresOrphan)}, func(c *cluster) {
 				before := c.startClients(clusterVIP, 30000)
 				defer before.expectIntact()
 

@@ -25,17 +25,10 @@ resource "lvs_vrrp_instance" "vip" {
   track_scripts     = { (lvs_check_script.proxy.name) = {} }
 }
 
-# The rest balances a second VIP across backends.
-resource "lvs_vrrp_instance" "app" {
-  name              = "app"
-  virtual_router_id = 52
-  interface         = "eth0"
-  virtual_addresses = ["192.0.2.101/24"]
-}
-
+# The rest balances another port across backends.
 resource "lvs_virtual_server" "app" {
   name              = "app"
-  address           = "192.0.2.101"
+  address           = "192.0.2.100"
   port              = 8080
   forwarding_method = "nat"
   source_nat        = {} # the backends need no changes

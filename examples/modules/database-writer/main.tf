@@ -17,6 +17,9 @@ locals {
   # destroy before the virtual server derives it. Other configurations may have their own lvs_ipvs_settings.
   keeps_expiry = var.recommended == true
 
+  # It also implied require_vip, which no derived probe replaces in a fenced service.
+  keeps_vip_check = var.recommended == true && var.forwarding_method != "nat"
+
   writer_check = {
     path   = coalesce(try(var.writer_check.path, null), "/primary")
     port   = coalesce(try(var.writer_check.port, null), 8008)
@@ -70,7 +73,7 @@ resource "lvs_virtual_server" "this" {
     mysql      = var.engine == "mysql" ? local.login : null
     redis      = var.engine == "redis" ? local.login : null
 
-    require_vip = var.require_vip
+    require_vip = var.require_vip != null ? var.require_vip : local.keeps_vip_check ? true : null
   }
 }
 

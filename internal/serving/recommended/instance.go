@@ -151,12 +151,13 @@ func (g group) routes() bool {
 
 func isOn(setting *bool) bool { return setting != nil && *setting }
 
-// drainTimeout returns nil for IPVS and gateways, whose connections outlast a move, and beside keepalived, which cannot forward them.
+// drainTimeout returns nil without a local service, and beside keepalived, which cannot forward connections. A drain never affects
+// the ports of virtual servers.
 func (g group) drainTimeout() (_ *spec.Duration, reason string) {
 	isDecided := g.some(func(v spec.VRRPInstance) bool { return v.DrainTimeout != nil })
 
 	switch {
-	case isDecided, !g.isLocal, g.balances, !g.hasPartner, !g.facts.CanDrain:
+	case isDecided, !g.isLocal, !g.hasPartner, !g.facts.CanDrain:
 		return nil, ""
 	case g.service.IsStateless():
 		return new(statelessDrain), "the connections to a stateless service can finish on the former active director"

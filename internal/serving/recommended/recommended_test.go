@@ -69,8 +69,8 @@ func TestInstance(t *testing.T) {
 		"a gateway":           {bare(`"excluded_addresses":[{"address":"10.0.0.1/24","interface":"eth1"}]`), "[network] none 0 false"},
 		"only balanced":       {st.With(bare(), st.Web()), "[network] none 0 false"},
 		"another VIP is":      {st.With(bare(), st.Web(`"address":"192.0.2.101"`)), "[] none 0 false"},
-		"a proxy and IPVS":    {st.With(tracking(proxy, ""), st.Web()), "[network service] none -253 true"},
-		"a database and IPVS": {st.With(tracking(`"tcp":{"port":5432}`, ""), st.Web()), "[] none 0 true"},
+		"a proxy and IPVS":    {st.With(tracking(proxy, ""), st.Web()), yields + "-253 true"},
+		"a database and IPVS": {st.With(tracking(`"tcp":{"port":5432}`, ""), st.Web()), "[] 0s 0 true"},
 	} {
 		stored := spec.ETag(tt.desired.VRRPInstances)
 		if got := describeInstance(tt.desired, recommended.Usual()); got != tt.want {
@@ -118,7 +118,7 @@ func TestService(t *testing.T) {
 		"a server's":      {st.With(web(nat), st.Server(1, `"on_failure":"remove"`)), "open; template"},
 		"UDP":             {web(nat, `"protocol":"udp"`), "open; nodest template"},
 		"mh":              {web(nat, `"scheduler":"mh"`, `"scheduler_flags":["mh-fallback"]`), "open; template"},
-		"anycast":         {st.With(web(), st.Anycast("any", 100)), "vip; template"},
+		"anycast":         {st.With(web(), st.Anycast("any", 100)), "vip; template reuse"},
 		"persistence":     {web(nat, persistent), "open quiesce; nodest template"},
 		"with sh":         {web(nat, persistent, `"scheduler":"sh"`), "open; template"},
 		"a local sorry":   {web(nat, `"sorry_server":{"address":"127.0.0.1","port":80}`), "dr; nodest template"},

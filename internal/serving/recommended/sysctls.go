@@ -92,7 +92,7 @@ func (s Survey) IPVSSysctls() []spec.DerivedSysctl {
 	all := []spec.DerivedSysctl{nodest, {
 		Name: ExpireQuiescentTemplate, Value: 1, LeftOut: shared, Reason: "persistent clients would keep returning to a drained server",
 	}}
-	if s.direct && !s.anycast {
+	if s.direct {
 		all = append(all, spec.DerivedSysctl{
 			Name: ConnReuseMode, Value: 2, LeftOut: shared, Reason: "with dr and tunnel, IPVS does not see a server close a connection",
 		})

@@ -30,11 +30,11 @@ func Contract() map[string]Outcome {
 	const deletes = "ipvs_settings.sysctls.expire_nodest_conn=false; " +
 		"virtual_server.scheduler_flags=mh-fallback; +delete-server:1,3s,7s; +delete-server:2,3s,7s"
 	return map[string]Outcome{
-		"a reused port returns to a deleted server": {"single/servers/1: " + deletes, rulePortReuse},
-		"conn_reuse_mode 2 reschedules it":          {"single/servers/1: ipvs_settings.sysctls.conn_reuse_mode=2; " + deletes, ""},
-		"NAT needs IP forwarding":                   {"single/group/1: virtual_server.forwarding_method=nat,no-ip-forward", ruleServed},
-		"NAT needs a return route":                  {"single/group/1: virtual_server.forwarding_method=nat,no-return-route", ruleServed},
-		"a tunnel needs an open port":               {"single/group/1: virtual_server.tunnel.port=6081", ruleServed},
-		"direct routing needs the VIP on servers":   {"single/group/1: vip-that-servers-lack", ruleServed},
+		"a reused port returns to a deleted server":  {"single/servers/1: virtual_server.recommended=false; " + deletes, rulePortReuse},
+		"the derived conn_reuse_mode reschedules it": {"single/servers/1: " + deletes, ""},
+		"NAT needs IP forwarding":                    {"single/group/1: virtual_server.recommended=false; virtual_server.forwarding_method=nat,no-ip-forward", ruleServed},
+		"NAT needs a return route":                   {"single/group/1: virtual_server.forwarding_method=nat,no-return-route", ruleServed},
+		"a tunnel needs an open port":                {"single/group/1: virtual_server.tunnel.port=6081", ruleServed},
+		"direct routing needs the VIP on servers":    {"single/group/1: vip-that-servers-lack", ruleServed},
 	}
 }

@@ -94,13 +94,14 @@ var knownFailures = slices.Concat(knownWithLiterals, knownWithSources)
 var knownWithLiterals = []knownFailure{
 	{
 		// With dr and tunnel, IPVS sends a reused port to its previous server for two minutes, even to a dead or deleted one.
-		missing: "a default of conn_reuse_mode = 2",
+		missing: "conn_reuse_mode = 2 with recommended = false",
 		rules:   []string{rulePortReuse},
 		applies: func(s situation, _ string) bool {
 			const mode = "ipvs_settings.all.sysctls.conn_reuse_mode"
-			return !s.transition.Prepared.Sets(mode) || !s.transition.Edited.Sets(mode)
+			lacksMode := func(c edit.Config) bool { return c.HasPlainService() && !c.Sets(mode) }
+			return lacksMode(s.transition.Prepared) || lacksMode(s.transition.Edited)
 		},
-		example: "single/servers/10: ipvs_settings.sysctls.expire_nodest_conn=false; +delete-server:1,2.1s,5s",
+		example: "single/servers/10: virtual_server.recommended=false; ipvs_settings.sysctls.expire_nodest_conn=false; +delete-server:1,2.1s,5s",
 	},
 	{
 		// halfway.go has the other cases.

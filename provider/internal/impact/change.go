@@ -26,6 +26,8 @@ type Change[Spec any] struct {
 	Known func(attributes ...string) bool
 	// Moves reports whether another object that is planned so far takes a VIP over without a gap.
 	Moves func(director string, vip netip.Addr) bool
+	// Planned returns a state with only another object, if its resource has been planned for a director.
+	Planned func(other spec.Subject, director string) spec.Desired
 }
 
 // Present is an object as a director has it, under a key that the plan may be about to change.

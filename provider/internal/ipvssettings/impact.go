@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 )
@@ -22,7 +23,7 @@ func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics)
 
 	for _, director := range slices.Sorted(maps.Keys(c.Before)) {
 		before, after := c.Before[director].Spec, c.After[director]
-		served, stopped := affectedServices(c.Snapshots[director], before, after)
+		served, stopped := affectedServices(c, director)
 
 		// AddWarning drops the duplicates of other directors.
 		if kept := leftOn(before, after); kept != nil {
@@ -40,18 +41,18 @@ func settingsImpact(c impact.Change[spec.IPVSSettings]) (diags diag.Diagnostics)
 
 		endsSync := before.ConnectionSync != nil && after.ConnectionSync == nil
 		if canFailOver := len(c.Before) > 1; endsSync && canFailOver {
-			diags.Append(syncLoss(c.Snapshots[director], served)...)
+			diags.Append(syncLoss(c, director, served)...)
 		}
 	}
 	return diags
 }
 
 // syncLoss warns of the served virtual servers for which no derived sync replaces the configured one.
-func syncLoss(s *spec.Snapshot, served []string) (diags diag.Diagnostics) {
-	withoutSettings := spec.Desired{VRRPInstances: spec.Specs(s.VRRPInstances)}
+func syncLoss(c impact.Change[spec.IPVSSettings], director string, served []string) (diags diag.Diagnostics) {
+	withoutSettings := spec.Desired{VRRPInstances: spec.Specs(c.Snapshots[director].VRRPInstances)}
 	derivesSync := withoutSettings.DerivesSync()
 
-	unsynced := slices.DeleteFunc(served, func(name string) bool { return derivesSync(s.VirtualServers[name].Spec) })
+	unsynced := slices.DeleteFunc(served, func(name string) bool { return derivesSync(plannedService(c, director, name)) })
 	if len(unsynced) > 0 {
 		diags.AddWarning("IPVS Settings Resource Gives Up Connection Sync", fmt.Sprintf(
 			"A failover breaks the open connections of virtual server %s, unless another resource in this plan keeps "+
@@ -61,7 +62,9 @@ func syncLoss(s *spec.Snapshot, served []string) (diags diag.Diagnostics) {
 }
 
 // affectedServices returns the virtual servers that a director can serve, and those among them that the change stops.
-func affectedServices(s *spec.Snapshot, before, after spec.IPVSSettings) (served, stopped []string) {
+func affectedServices(c impact.Change[spec.IPVSSettings], director string) (served, stopped []string) {
+	s, before, after := c.Snapshots[director], c.Before[director].Spec, c.After[director]
+
 	for _, name := range slices.Sorted(maps.Keys(s.VirtualServers)) {
 		if serving.CanServe(s, name).Verdict != spec.VerdictYes {
 			continue
@@ -71,11 +74,20 @@ func affectedServices(s *spec.Snapshot, before, after spec.IPVSSettings) (served
 		service := s.VirtualServers[name]
 		family := service.Spec.AddressFamily()
 		losesForwarding := forwards(before, family) && !forwards(after, family)
-		if losesForwarding && usesNAT(service) {
+		derives := recommended.DerivesForwarding(spec.Desired{IPVSSettings: &after}, new(plannedService(c, director, name)))
+		if losesForwarding && usesNAT(service) && !derives {
 			stopped = append(stopped, name)
 		}
 	}
 	return served, stopped
+}
+
+// plannedService returns a virtual server as the plan leaves it, as far as that is known yet.
+func plannedService(c impact.Change[spec.IPVSSettings], director, name string) spec.VirtualServer {
+	if planned, isPlanned := c.Planned(spec.KindVirtualServer.Named(name), director).VirtualServers[name]; isPlanned {
+		return planned
+	}
+	return c.Snapshots[director].VirtualServers[name].Spec
 }
 
 // leftOn returns the sysctls that a change removes, and that the agent leaves on for other programs.

@@ -62,6 +62,9 @@ func (r *clusterResource[Spec, State, M]) changeOf(ctx context.Context, req reso
 		After:    map[string]Spec{},
 		Replaces: replaces,
 		Known:    func(attributes ...string) bool { return attributesKnown(planned, attributes) },
+		Planned: func(other spec.Subject, director string) spec.Desired {
+			return r.state.Proposal(cluster.ObjectID{Kind: other.Kind, Key: other.Name}).On[director]
+		},
 		Moves: func(director string, vip netip.Addr) bool {
 			return r.plannedMoves.Takes(r.cluster.Directors[director], vip)
 		},

@@ -116,7 +116,7 @@ func tutorialCommands(t *testing.T) (all []guideCommand) {
 	all = append(all, setInterface)
 
 	// This pair already has its instance and checks, and serves more ports.
-	onProxyPair := strings.NewReplacer("5 added, 0 changed", "3 added, 1 changed", "to 192.0.2.100:8080", "…")
+	onProxyPair := strings.NewReplacer("5 added", "3 added", "to 192.0.2.100:8080", "…")
 	for _, c := range stepCommands(t, balancingGuide, "5. Create the service", "9. Fail over", "6. Make a mistake") {
 		c.transcript = onProxyPair.Replace(c.transcript)
 		all = append(all, c)
@@ -126,14 +126,11 @@ func tutorialCommands(t *testing.T) (all []guideCommand) {
 
 var vrrpInstanceBlock = regexp.MustCompile(`(?s)resource "lvs_vrrp_instance".*?\n}\n`)
 
-// addBalancedService saves web.tf and sets drain_timeout, as the load balancing tutorial describes it for the pair from Getting Started.
+// addBalancedService saves web.tf as the load balancing tutorial describes it for the pair from Getting Started.
 func addBalancedService(t *testing.T, g guide) {
 	t.Helper()
 	text, err := os.ReadFile(directRouting.configuration())
 	must(t, err, os.WriteFile(filepath.Join(g.shell.Dir(), "web.tf"), vrrpInstanceBlock.ReplaceAll(text, nil), 0o600))
-
-	const drain = "resource \"lvs_vrrp_instance\" \"web\" {\n  drain_timeout = \"5m\"\n}\n"
-	must(t, os.WriteFile(filepath.Join(g.shell.Dir(), "drain_override.tf"), []byte(drain), 0o600))
 }
 
 // copyCredentials returns the tutorial's command that copies them to the Terraform host.

@@ -188,9 +188,12 @@ func (c Config) SyncsConnections() bool {
 
 // DerivesSync reports whether the connections are synced over the directors' APIs.
 func (c Config) DerivesSync() bool {
-	optsOut := func(path string) bool { return c.get(path+".recommended") == "false" }
-	return c.layout.Topology.canDeriveSync() && !c.has(settings+".connection_sync") &&
-		!slices.ContainsFunc(c.resources("virtual_server"), optsOut)
+	return c.layout.Topology.canDeriveSync() && !c.has(settings+".connection_sync") && !c.HasPlainService()
+}
+
+// HasPlainService reports whether a virtual server has recommended = false.
+func (c Config) HasPlainService() bool {
+	return slices.ContainsFunc(c.resources("virtual_server"), func(path string) bool { return c.get(path+".recommended") == "false" })
 }
 
 // KeepsOnlyPersistentClients reports whether the web service has persistence, and all its servers have weight 0.

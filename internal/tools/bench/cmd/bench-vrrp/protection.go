@@ -11,7 +11,7 @@ import (
 // checkInterval is the default of both programs.
 const checkInterval = time.Second
 
-// protectedInstance has the fields of the tutorial's instance. examples/proxy-pair sets the same through the module.
+// protectedInstance has the fields that examples/proxy-pair sets through its module.
 const protectedInstance = `,"service_ports":["80","443"],"yield_on":["service","network"],"drain_timeout":"5m",` +
 	`"track_scripts":{"proxy-unit":{"weight":-60},"proxy-http":{"weight":-60},"proxy-https":{"weight":-60}}`
 

@@ -28,7 +28,7 @@ func showOnKernel(ctx context.Context, description string) (err error) {
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 
-	pair, err := fixture.NewPair(ctx, fixture.Config{Binary: agent, Dir: dir}, demo.VIP.Addr())
+	pair, err := fixture.NewPair(ctx, fixture.Config{Binary: agent, Dir: dir, Readers: true}, demo.VIP.Addr())
 	if err != nil {
 		return err
 	}
