@@ -45,7 +45,7 @@ func TestConflictingKernelOptionsAreErrorsAtTheirAttribute(t *testing.T) {
 		"family of an address": {with(servedPair, `family = "ipv4"`), "family", "the address determines the family"},
 		"every port":           {strings.Replace(servedPair, `= 80`, `= 0`, 1), "port", "requires persistence"},
 		"flags of another": {with(servedPair, `scheduler_flags = ["mh-port"]`), "scheduler_flags",
-			`is not a flag of scheduler "wlc"`},
+			`is not a flag of scheduler "wrr"`},
 		"persistence": {with(servedPair, `persistence = { timeout = "0s" }`), "persistence",
 			"0s is out of range: use 1s to 744h"},
 		"prefix length": {with(servedPair, `persistence = { prefix_length = 33 }`), "persistence",
@@ -90,7 +90,7 @@ resource "lvs_real_server" "test" {
 		want, wantServer := spec.DefaultVirtualServer(), spec.DefaultRealServer()
 		want.Address, want.Port, want.Protocol, want.ForwardingMethod = addressOf(
 			"192.0.2.100"), 5060, spec.UDP, spec.DirectRouting
-		want.Recommended = true
+		want.Recommended, want.Scheduler = true, "wrr"
 		service(&want)
 		change(&wantServer)
 		return func() {

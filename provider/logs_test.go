@@ -208,6 +208,11 @@ func TestLogNamesWaitsAndTheRuleOfAStage(t *testing.T) {
 	w.env = append(w.env, "TF_LOG_PROVIDER=info", "TF_LOG_PROVIDER_LVS=info") // TestMain has switched the second one off
 	output := w.must(t, "apply", "-auto-approve")
 
+	// The warning about a last server waits for a resource that may add another.
+	is.servers = nil
+	w.write(t, "resource.tf", is.hcl())
+	output += w.must(t, "plan")
+
 	for _, want := range []string{
 		"d1 has staged the change of virtual server web by the rule incomplete_plan: the plan has yet to add weight",
 		"waiting for the rest of the plan",

@@ -164,7 +164,7 @@ func wantOneTimeUpdates(t *testing.T, w workspace, directors map[string]*testDir
 		}
 		for name, v := range objects.VirtualServers {
 			updated[spec.KindVirtualServer.Named(name)] = true
-			if v.Scheduler == "wlc" && !configures(t, directory, `"wlc"`) {
+			if v.Scheduler == "wlc" && !setsScheduler(t, directory, name) {
 				v.Scheduler = "wrr"
 				objects.VirtualServers[name] = v
 			}
@@ -194,8 +194,8 @@ func wantOneTimeUpdates(t *testing.T, w workspace, directors map[string]*testDir
 	}
 }
 
-// configures reports whether a text is in the Terraform files of a directory.
-func configures(t *testing.T, directory, text string) bool {
+// setsScheduler reports whether the Terraform files of a directory give a virtual server a scheduler.
+func setsScheduler(t *testing.T, directory, service string) bool {
 	t.Helper()
 	files, _ := filepath.Glob(filepath.Join(directory, "*.tf")) // the pattern is valid
 
@@ -204,7 +204,9 @@ func configures(t *testing.T, directory, text string) bool {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return strings.Contains(string(data), text)
+		return slices.ContainsFunc(strings.Split(string(data), "\nresource "), func(block string) bool {
+			return strings.Contains(block, `= "`+service+`"`) && strings.Contains(block, " scheduler ")
+		})
 	})
 }
 

@@ -109,7 +109,7 @@ resource "lvs_virtual_server" "test" {
 	runSteps(t,
 		resource.TestStep{Config: first},
 		resource.TestStep{
-			PreConfig: has(map[string]spec.Track{"eth1": {}, "eth0.7": {Weight: -20, Inverse: true}},
+			PreConfig: has(map[string]spec.Track{"eth1": {WeightOmitted: true}, "eth0.7": {Weight: -20, Inverse: true}},
 				map[string]spec.Track{"www": {Weight: 20}}),
 			Config: first, ConfigPlanChecks: noChanges(),
 		},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -63,10 +64,20 @@ func failoverOf(ctx context.Context, director *client.Client, name string, wait 
 	if _, address := status.AnycastAddresses[name]; address && !instance {
 		return failoverOfAddress, nil
 	}
-	return instanceFailover{wait}.run, nil
+	return instanceFailover{wait, missingSync(status.WarningDetails)}.run, nil
 }
 
-type instanceFailover struct{ waitForDrain bool }
+type instanceFailover struct {
+	waitForDrain bool
+	// unsynced is why the move breaks open connections. It goes ahead, as it would without any sync.
+	unsynced spec.Warnings
+}
+
+func missingSync(all spec.Warnings) spec.Warnings {
+	return slices.DeleteFunc(slices.Clone(all), func(w spec.Warning) bool {
+		return w.Code != spec.WarningSyncUnavailable && w.Code != spec.WarningSyncImpaired
+	})
+}
 
 func (f instanceFailover) run(ctx context.Context, director *client.Client, out io.Writer, name string, undo bool) error {
 	if undo {
@@ -82,6 +93,9 @@ func (f instanceFailover) run(ctx context.Context, director *client.Client, out 
 		return err
 	}
 	printFailover(out, name, instance.Status)
+	for _, w := range f.unsynced {
+		fmt.Fprintln(out, spec.Printable(w.Message))
+	}
 
 	if !f.waitForDrain {
 		printDrain(out, client.InstanceDrain{Instance: name, VIPDrain: instance.Status.Drain})

@@ -32,3 +32,12 @@ func TestFailoverPrintsHowToUndoIt(t *testing.T) {
 		t.Errorf("the status does not show the failover:\n%s", &got)
 	}
 }
+
+func TestFailoverNamesOnlyTheWarningsAboutMissingSync(t *testing.T) {
+	t.Parallel()
+	all := spec.Warnings{{Code: spec.WarningSyncUnavailable}, {Code: spec.WarningLinkDown}, {Code: spec.WarningSyncImpaired}}
+
+	if diff := cmp.Diff(spec.Warnings{all[0], all[2]}, missingSync(all)); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

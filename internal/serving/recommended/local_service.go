@@ -12,14 +12,14 @@ import (
 type LocalService struct {
 	// Tracked means that a script tests the service, and Undecided that one may or may not.
 	Tracked, Undecided bool
-	// mayHaveState means that a script tests a service that is not known to be stateless.
-	mayHaveState bool
+	// hasStateless means that a script tests a service that is known to be stateless, and mayHaveState that one suggests otherwise.
+	hasStateless, mayHaveState bool
 	// hasRole means that a script selects a database by its role, and hasPrimary that only one should pass.
 	hasRole, hasPrimary bool
 }
 
 // IsStateless reports whether any director whose checks pass can take the clients.
-func (s LocalService) IsStateless() bool { return s.Tracked && !s.Undecided && !s.mayHaveState }
+func (s LocalService) IsStateless() bool { return s.hasStateless && !s.Undecided && !s.mayHaveState }
 
 // LocalServiceOf classifies the service of some instances that move together.
 func LocalServiceOf(d spec.Desired, group []string, facts Facts) (s LocalService) {
@@ -30,7 +30,8 @@ func LocalServiceOf(d spec.Desired, group []string, facts Facts) (s LocalService
 			switch {
 			case testsService(d, tracker, script, facts):
 				s.Tracked = true
-				s.mayHaveState = s.mayHaveState || !ChecksStateless(script)
+				s.hasStateless = s.hasStateless || ChecksStateless(script)
+				s.mayHaveState = s.mayHaveState || !ChecksStateless(script) && !checksUnknownProgram(script)
 				s.hasRole = s.hasRole || script.SelectsRole()
 				s.hasPrimary = s.hasPrimary || script.SelectsPrimary()
 			case NeedsClassification(tracker, script):
@@ -76,6 +77,11 @@ var (
 		"squid", "traefik", "unbound", "varnishd",
 	}
 	statelessPorts = []int{53, 80, 443, 6443}
+	// statefulPrograms are parts of the names of databases, file servers and queues.
+	statefulPrograms = []string{
+		"ceph", "drbd", "etcd", "galera", "gluster", "iscsi", "kafka", "ldap", "maria", "mongo", "nfs", "oracle", "patroni", "pg",
+		"postgres", "postmaster", "rabbit", "redis", "samba", "slapd", "smb", "sql", "valkey", "vault",
+	}
 	// roleWords identify a page that reports the role of a database, whatever its port.
 	roleWords = []string{"leader", "master", "primary", "read-only", "read-write", "replica"}
 )
@@ -100,4 +106,10 @@ func ChecksStateless(script spec.CheckScript) bool {
 		return isStatelessPort(script.HTTP.Port) && !namesRole(script.HTTP.Path)
 	}
 	return script.TCP != nil || script.DNS != nil
+}
+
+// checksUnknownProgram reports whether a script tests a unit or a process whose name says nothing. The probes beside it then decide.
+func checksUnknownProgram(script spec.CheckScript) bool {
+	name := strings.ToLower(script.Unit + script.Process)
+	return name != "" && !slices.ContainsFunc(statefulPrograms, func(part string) bool { return strings.Contains(name, part) })
 }

@@ -40,6 +40,11 @@ func TestInstance(t *testing.T) {
 		return st.With(spec.Desired{}, st.Instance("vi", 100, append(options, on)...))
 	}
 
+	withUnit := func(unit string) spec.Desired {
+		script := spec.Change{Kind: spec.KindCheckScript, Key: "unit", Value: st.Decode[spec.CheckScript](`"unit":"` + unit + `"`)}
+		return st.With(tracking(proxy, "", `"track_scripts":{"it":{},"unit":{}}`), script)
+	}
+
 	for name, tt := range map[string]struct {
 		desired spec.Desired
 		// want has yield_on, drain_timeout, and the tracker's weight and proves_service.
@@ -58,6 +63,9 @@ func TestInstance(t *testing.T) {
 		"Patroni's page":      {tracking(`"http":{"port":8008,"path":"/primary"}`, ""), "[] 0s 0 true"},
 		"the same on port 80": {tracking(`"http":{"port":80,"path":"/primary"}`, ""), "[] 0s 0 true"},
 		"a page and a port":   {tracking(proxy+`,"tcp":{"port":3306}`, ""), "[] 0s 0 true"},
+		"an unknown unit":     {tracking(`"unit":"shop.service"`, ""), "[] 0s 0 true"},
+		"with a web page":     {withUnit("shop.service"), yields + "-253 true"},
+		"a database with one": {withUnit("postgresql@15-main.service"), "[] 0s 0 true"},
 		"a primary":           {tracking(`"redis":{"port":6379,"role":"primary"}`, ""), "[network service superseded] 0s 0 true"},
 		"a command":           {tracking(`"command":["/bin/check"]`, ""), "[] 0s 0 false"},
 		"a preference":        {tracking(remote, `"weight":-30`), "[] none -30 false"},

@@ -181,13 +181,13 @@ var knownWithLiterals = []knownFailure{
 		example: "pair/servers/1: real_server.weight=0,one +failover:2,4.7s,9.5s; real_server.forwarding_method=nat,no-ip-forward",
 	},
 	{
-		// An idle backup server is treated like a failed one, so with persistence it leaves the table immediately.
+		// An idle backup server is treated like a failed one, so it leaves the table immediately where those are removed.
 		missing: "a drain for a server that becomes a backup",
 		rules:   []string{ruleSurvival},
 		applies: func(s situation, detail string) bool {
 			return slices.Contains(s.step.Edits, "real_server.backup=true,one") && strings.Contains(detail, "has removed")
 		},
-		example: "pair/group/10: virtual_server.persistence.timeout=1s; real_server.backup=true,one",
+		example: "pair/group/10: virtual_server.recommended=false; virtual_server.persistence.timeout=1s; real_server.backup=true,one",
 	},
 	{
 		// After a split brain in which the remaining director accepted no advert of the other one, clients still send there. A

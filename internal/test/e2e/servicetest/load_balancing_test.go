@@ -57,6 +57,8 @@ type balancingSite struct {
 	backends []*machine.Machine
 	// router also sends requests throughout the steps.
 	router *lab.Host
+	// firstFailure is what the test was doing when it failed.
+	firstFailure string
 }
 
 // The two methods share their VMs, because booting them and installing the agents takes longer than the tutorial.
@@ -64,6 +66,7 @@ func TestLoadBalancingTutorialWorksAsTyped(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	s := newBalancingSite(t)
+	defer s.logFirstFailure(t)
 	defer s.logJournals(t)
 
 	for _, m := range s.backends {
@@ -172,6 +175,7 @@ func (s *balancingSite) wantServed(t *testing.T, step string, expectsFailures bo
 	t.Logf("%s: responses %v, %d failed, longest gap %s", step, s.client.Answers(), failures, s.client.Gap())
 	if (failures > 0) != expectsFailures {
 		t.Errorf("%s: %d requests failed: %s", step, failures, s.client.Causes())
+		s.noteFailure(t, fmt.Sprintf("%s: %d requests failed: %s", step, failures, s.client.Causes()))
 	}
 	s.client.Reset()
 }
@@ -197,5 +201,21 @@ func (s *balancingSite) enter(t *testing.T, c guideCommand) {
 		if !strings.Contains(c.transcript, warning) {
 			t.Errorf("%s prints %q, which the page does not show", c.line, warning)
 		}
+	}
+	s.noteFailure(t, c.line+"\n"+output[max(0, len(output)-1500):])
+}
+
+func (s *balancingSite) noteFailure(t *testing.T, doing string) {
+	t.Helper()
+	if t.Failed() && s.firstFailure == "" {
+		s.firstFailure = doing
+	}
+}
+
+// logFirstFailure repeats it after the journals, because a summary shows only the ends of the long output.
+func (s *balancingSite) logFirstFailure(t *testing.T) {
+	t.Helper()
+	if s.firstFailure != "" {
+		t.Logf("the first failure was in: %s", s.firstFailure)
 	}
 }
