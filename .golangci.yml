@@ -48,6 +48,7 @@ linters:
             - time
             - github.com/lvs-director/terraform-provider-lvs/internal/inetsum
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
+            - github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
         unsafe:
           # go:linkname needs this import, too. The benchmarks have a reference thread that must not share the agent's code.

@@ -10,7 +10,9 @@ import (
 )
 
 func TestUntracked(t *testing.T) {
-	alone := func(options ...string) spec.Desired { return st.With(spec.Desired{}, st.Instance("vi", 100, options...)) }
+	alone := func(options ...string) spec.Desired {
+		return st.With(spec.Desired{}, st.Instance("vi", 100, options...))
+	}
 	const twoNetworks = `"excluded_addresses":[{"address":"10.0.0.1/24","interface":"eth1"}]`
 
 	for name, test := range map[string]struct {
@@ -34,9 +36,9 @@ func TestUntracked(t *testing.T) {
 func TestUncheckedServersAreReportedUnlessTheyAreProbed(t *testing.T) {
 	servers := map[int]spec.RealServer{1: {Weight: 1}, 2: {Weight: 1}}
 	for options, warns := range map[string]bool{
-		`"recommended":false`:                         true,
-		`"recommended":true`:                          false,
-		`"health_check":{"tcp":{}}`:                   false,
+		`"recommended":false`:       true,
+		`"recommended":true`:        false,
+		`"health_check":{"tcp":{}}`: false,
 		`"recommended":true,"on_failure":"remove","drain_timeout":"0s"`: true,
 	} {
 		service := st.Decode[spec.VirtualServer](`"address":"192.0.2.100","port":80,"forwarding_method":"dr",` + options)

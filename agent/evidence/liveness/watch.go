@@ -120,13 +120,16 @@ func (w *Watch) Run(ctx context.Context) error {
 		if len(w.servers) == 0 {
 			select {
 			case <-ctx.Done():
+				return nil
 			case <-w.wake:
 			}
 		}
 
 		period := max(interval, time.Duration(len(w.servers))*intervalPerServer)
-		if !goroutine.Sleep(ctx, period-time.Since(began)) || ctx.Err() != nil {
+		select {
+		case <-ctx.Done():
 			return nil
+		case <-time.After(period - time.Since(began)):
 		}
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -85,15 +83,15 @@ func (g group) derive(v spec.VRRPInstance) spec.DerivedInstance {
 	}
 
 	for name, tracker := range v.TrackScripts {
-		script, at := g.CheckScripts[name], jsontext.Pointer("/track_scripts").AppendToken(name)
+		script, at := g.CheckScripts[name], "/track_scripts/"+name
 
 		if proves, reason := g.provesService(tracker, script); reason != "" {
 			derived.ProvesService = with(derived.ProvesService, name, proves)
-			derived.Reasons[string(at.AppendToken("proves_service"))] = reason
+			derived.Reasons[at+"/proves_service"] = reason
 		}
 		if tracker.WeightOmitted && testsService(g.Desired, tracker, script, g.facts) && !tracker.Inverse && g.mayHoldAsLastResort() {
 			derived.Weights = with(derived.Weights, name, lastResortWeight)
-			derived.Reasons[string(at.AppendToken("weight"))] = "if the check fails on all directors, it may be wrong, so one keeps the VIPs"
+			derived.Reasons[at+"/weight"] = "if the check fails on all directors, it may be wrong, so one keeps the VIPs"
 		}
 	}
 	return derived

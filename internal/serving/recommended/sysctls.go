@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -116,7 +115,7 @@ type Toward func(server netip.Addr) []string
 func InterfaceSysctls(d spec.Desired, toward Toward) []spec.DerivedSysctl {
 	all := map[string]spec.DerivedSysctl{}
 	add := func(iface, setting string, value int, reason string) {
-		name := sysctl.IPv4Conf(iface, setting).String()
+		name := "net.ipv4.conf." + strings.ReplaceAll(iface, ".", "/") + "." + setting // as sysctl(8) writes it
 		all[name] = spec.DerivedSysctl{Name: name, Value: value, Reason: reason}
 	}
 
