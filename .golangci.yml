@@ -37,7 +37,8 @@ linters:
           list-mode: strict
           files: ["**/internal/serving/**", "!$test"]
           allow: [cmp, fmt, iter, maps, net/netip, slices, strings, sync, time, github.com/lvs-director/terraform-provider-lvs/internal/spec,
-                  github.com/lvs-director/terraform-provider-lvs/internal/serving$]
+                  github.com/lvs-director/terraform-provider-lvs/internal/serving$,
+                  github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended]
         vrrp-pure:
           list-mode: strict
           files: ["**/agent/vrrp/internal/{packet,election}/*.go", "!$test"]
@@ -48,7 +49,6 @@ linters:
             - time
             - github.com/lvs-director/terraform-provider-lvs/internal/inetsum
             - github.com/lvs-director/terraform-provider-lvs/internal/spec
-            - github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended
             - github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet
         unsafe:
           # go:linkname needs this import, too. The benchmarks have a reference thread that must not share the agent's code.

@@ -73,6 +73,9 @@ func addServers(
 		case health == spec.HealthUnknown:
 		// The server may be dead, so it stays out until it passes a check.
 
+		case health == spec.Unhealthy && state.drainsByVeto(&v, server):
+			quiesce(table, v, address, destination)
+
 		case health == spec.Unhealthy:
 			if action, _ := v.FailureAction(server); action == spec.Remove {
 				continue

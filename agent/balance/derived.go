@@ -72,3 +72,9 @@ func (e derivedEvidence) spare(
 	next.spared = !next.served.IsZero() && !e.refuted(key)
 	return next
 }
+
+// drainsByVeto reports whether a server that fails its derived probe is treated like a drained one, even by a scheduler that removes
+// failed servers. It may be stopping gracefully, and without the probe its connections would finish.
+func (s serverState) drainsByVeto(v *spec.VirtualServer, server spec.RealServer) bool {
+	return s.veto != "" && v.Resolve(server).OnFailure == "" && !v.KeepsClientsOn(server) && v.CanDrain()
+}

@@ -43,6 +43,7 @@ func TestRecommendedPool_ChoosesTheServersThatGetTraffic(t *testing.T) {
 	recommend := func(v *spec.VirtualServer) {
 		v.Recommended, v.FailOpen, v.DrainTimeout = true, &spec.FailOpen{Narrow: true}, spec.DefaultDrainTimeout
 	}
+	hashes := func(v *spec.VirtualServer) { v.Scheduler, v.OnFailure = "sh", "" }
 	needsTwo := func(v *spec.VirtualServer) { v.FailOpen, v.Quorum = nil, spec.Quorum{Weight: 4} }
 
 	for name, test := range map[string]struct {
@@ -65,6 +66,7 @@ func TestRecommendedPool_ChoosesTheServersThatGetTraffic(t *testing.T) {
 		"but never the last":       {roles: "pp", steps: []string{"++ 22 up", "xx 22 up", "+x 20 up", "!x 02 up"}},
 		"nor the last that serves": {roles: "dp", steps: []string{"++ 02 up", "+x 02 up"}},
 		"a backup replaces it":     {roles: "pb", steps: []string{"++ 20 up", "x+ 02 up backups"}},
+		"sh drains it":             {roles: "pp", steps: []string{"++ 22 up", "+x 20 up", "+! 2. up"}, options: []func(*spec.VirtualServer){hashes}},
 		"the quorum stays":         {roles: "ppp", steps: []string{"+++ 222 up", "++x 220 up", "+xx 222 up"}, options: []func(*spec.VirtualServer){needsTwo}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -333,7 +333,7 @@ func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *obser
 		}
 
 		state := servers[address].after(checked)
-		if state.health == spec.Unhealthy && !pool.forces(wanted, state) {
+		if state.health == spec.Unhealthy && !pool.forces(wanted, state) && !state.drainsByVeto(&v, wanted) {
 			if action, why := v.FailureAction(wanted); action == spec.Remove {
 				reason = strings.TrimPrefix(reason+"; ", "; ") + "taken out of the table: " + why
 			}

@@ -27,7 +27,7 @@ func failoverCommand() *cobra.Command {
 			"meanwhile, the exit status is 1.\n\n" +
 			"An anycast address is withdrawn, and the command returns once routers have had time to converge. If no other\n" +
 			"director announces the address, it stays announced and the exit status is 1.\n\n" +
-			"Restarting the agent undoes a failover; upgrading it does not.\n\n" + tokenHelp,
+			"A reboot undoes a failover. A restart of the agent undoes only that of an anycast address.\n\n" + tokenHelp,
 		Args: cobra.ExactArgs(1),
 		RunE: to.run(func(cmd *cobra.Command, args []string, director *client.Client) (err error) {
 			run := failoverOfAddress

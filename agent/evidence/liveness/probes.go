@@ -23,22 +23,27 @@ type target struct {
 }
 
 // probe runs one round. A response on the VIP makes the server's own address irrelevant.
-func (w *Watch) probe(ctx context.Context, t target, lateErrors *probe.LateErrors) (r round) {
-	server := t.key.Address.Addr()
-
-	if t.probes.VIP != (spec.VIPPath{}) {
-		r.outcomes[onVIP] = w.knock(ctx, server, t.probes.VIP)
-		r.reasons[onVIP] = spec.VIPError{Path: t.probes.VIP, Refused: r.outcomes[onVIP] == refused}.Error()
+func (w *Watch) probe(ctx context.Context, t target, onlyPings bool, lateErrors *probe.LateErrors) (r round) {
+	server, vip, own := t.key.Address.Addr(), t.probes.VIP, t.probes.Own
+	k := onVIP
+	if onlyPings {
+		k, vip.Port, own.Port = pingOnVIP, 0, 0
 	}
 
-	if r.outcomes[onVIP] != passed {
-		r.outcomes[onOwnAddress] = w.knock(ctx, server, t.probes.Own)
-		r.reasons[onOwnAddress] = ownReason(t.probes.Own, r.outcomes[onOwnAddress])
+	if vip != (spec.VIPPath{}) {
+		r.outcomes[k] = w.knock(ctx, server, vip)
+		r.reasons[k] = spec.VIPError{Path: vip, Refused: r.outcomes[k] == refused}.Error()
+	}
+
+	if r.outcomes[k] != passed {
+		r.outcomes[onOwnAddress] = w.knock(ctx, server, own)
+		r.reasons[onOwnAddress] = ownReason(own, r.outcomes[onOwnAddress])
+		r.mayBeFiltered = own.Port != 0 && r.outcomes[onOwnAddress] == silent
 	}
 
 	// A server that fails on both addresses has not merely lost the VIP.
-	if r.fails(onVIP) && r.outcomes[onVIP] == r.outcomes[onOwnAddress] {
-		r.reasons[onVIP] = r.reasons[onOwnAddress]
+	if r.fails(k) && r.outcomes[k] == r.outcomes[onOwnAddress] {
+		r.reasons[k] = r.reasons[onOwnAddress]
 	}
 
 	if t.probes.UDPPort != 0 {
@@ -51,6 +56,8 @@ func ownReason(path spec.VIPPath, o outcome) string {
 	switch {
 	case o == refused:
 		return syscall.ECONNREFUSED.Error()
+	case o == unreachable:
+		return syscall.EHOSTUNREACH.Error()
 	case path.Port == 0:
 		return "no response to ping"
 	}
@@ -69,8 +76,10 @@ func (w *Watch) knock(ctx context.Context, server netip.Addr, path spec.VIPPath)
 		return passed
 	case isServers && failure.Refused:
 		return refused
-	case isServers, errors.Is(err, syscall.EHOSTUNREACH):
+	case isServers:
 		return silent
+	case errors.Is(err, syscall.EHOSTUNREACH):
+		return unreachable
 	}
 	return skipped
 }
@@ -84,8 +93,10 @@ func (w *Watch) sendDatagram(ctx context.Context, to netip.AddrPort, lateErrors 
 	switch {
 	case err == nil:
 		return passed, ""
-	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EHOSTUNREACH):
+	case errors.Is(err, syscall.ECONNREFUSED):
 		return refused, err.Error()
+	case errors.Is(err, syscall.EHOSTUNREACH):
+		return unreachable, err.Error()
 	}
 	return skipped, ""
 }

@@ -12,8 +12,12 @@ const (
 	// blindRounds is in how many failed rounds a server must serve new clients to show that the probe is blind. In one, they may have
 	// connected just before it died.
 	blindRounds = 2
-	// unprovenTime is how long a server stays out for a probe that has never passed on it, and may never show its recovery.
-	unprovenTime = 5 * time.Minute
+	// retryAfter is how long a server stays out for a probe that may never show its recovery.
+	retryAfter = 5 * time.Minute
+	// quietRounds is how many silent rounds in a row prove the datagram, and quietRoundsAfterRefusal if it has only been refused so
+	// far. Silence is weak evidence: a server that listens only on the VIP is silent too while it is off the network.
+	quietRounds             = 3
+	quietRoundsAfterRefusal = 30
 )
 
 // kind is a probe of a server.
@@ -23,6 +27,8 @@ const (
 	onVIP kind = iota
 	onOwnAddress
 	byDatagram
+	// pingOnVIP replaces onVIP beside a health check. More SYNs could exceed the server's rate limit, and make that check fail.
+	pingOnVIP
 	kinds
 )
 
@@ -35,15 +41,19 @@ const (
 	passed
 	refused
 	silent
+	// unreachable means that the server does not even reply to ARP.
+	unreachable
 )
 
 // round has the results of a server's probes, by kind.
 type round struct {
 	outcomes [kinds]outcome
 	reasons  [kinds]string
+	// mayBeFiltered means that all SYNs went unanswered, as behind a new firewall.
+	mayBeFiltered bool
 }
 
-func (r round) fails(k kind) bool { return r.outcomes[k] == refused || r.outcomes[k] == silent }
+func (r round) fails(k kind) bool { return r.outcomes[k] != skipped && r.outcomes[k] != passed }
 
 // server is the evidence about a real server.
 type server struct {
@@ -55,8 +65,12 @@ type server struct {
 	// out is why the server is taken out, or "". by is the probe that has failed.
 	out string
 	by  kind
-	// until is when it returns without a pass, or zero.
-	until time.Time
+	// retry is when it may return without a pass, because only clients can show that the probe is blind.
+	retry time.Time
+
+	// quiet counts the datagrams in a row that a live server has not refused, and hasRefused is set once it has refused one.
+	quiet      int
+	hasRefused bool
 
 	lateErrors probe.LateErrors
 }
@@ -65,8 +79,11 @@ type server struct {
 func (s *server) failure(r round, isUnchecked bool) (_ kind, found bool) {
 	if !isUnchecked {
 		// What fails on both addresses alike is for the server's own check to judge, at its own pace.
-		own := r.outcomes[onOwnAddress]
-		return onVIP, r.fails(onVIP) && (own == passed || own == refused && r.outcomes[onVIP] == silent)
+		k, own := pingOnVIP, r.outcomes[onOwnAddress]
+		if r.outcomes[k] == skipped {
+			k = onVIP
+		}
+		return k, r.fails(k) && (own == passed || own == refused && r.outcomes[k] == silent)
 	}
 
 	var first kind
@@ -93,9 +110,7 @@ func (s *server) record(r round, isUnchecked bool, clients witnesses, now time.T
 		return
 	}
 
-	for k := range kinds {
-		s.proven[k] = s.proven[k] || r.outcomes[k] == passed
-	}
+	s.noteProof(r)
 
 	k, fails := s.failure(r, isUnchecked)
 	switch {
@@ -114,19 +129,44 @@ func (s *server) record(r round, isUnchecked bool, clients witnesses, now time.T
 	}
 }
 
-func (s *server) takeOut(by kind, reason string, now time.Time) {
-	s.out, s.by, s.until = reason, by, time.Time{}
-	if !s.proven[by] {
-		s.until = now.Add(unprovenTime)
+func (s *server) noteProof(r round) {
+	for _, k := range []kind{onVIP, onOwnAddress, pingOnVIP} {
+		s.proven[k] = s.proven[k] || r.outcomes[k] == passed
 	}
+
+	pingFails := r.fails(onOwnAddress) && (s.proven[onOwnAddress] || s.proven[onVIP])
+	s.hasRefused = s.hasRefused || r.outcomes[byDatagram] == refused
+	if s.quiet++; r.outcomes[byDatagram] != passed || pingFails {
+		s.quiet = 0
+	}
+
+	needed := quietRounds
+	if s.hasRefused {
+		needed = quietRoundsAfterRefusal
+	}
+	s.proven[byDatagram] = s.proven[byDatagram] || s.quiet >= needed
+}
+
+func (s *server) takeOut(by kind, reason string, now time.Time) {
+	s.out, s.by, s.retry = reason, by, now.Add(retryAfter)
 }
 
 // reviewReturn ends the failure once its probe passes. The clients' own path also outranks the server's address.
 func (s *server) reviewReturn(r round, now time.Time) {
 	passes := r.outcomes[s.by] == passed || s.by == onOwnAddress && r.outcomes[onVIP] == passed
-	if hasExpired := !s.until.IsZero() && now.After(s.until); passes || hasExpired {
+	mayBeBlind := !s.proven[s.by] || r.mayBeFiltered
+
+	if passes || mayBeBlind && now.After(s.retry) {
 		s.out, s.failures, s.served = "", 0, 0
 	}
+}
+
+// onlyPings reports whether a server gets no SYN. One with a health check gets them only because of stuck clients.
+func (s *server) onlyPings(isUnchecked, isStuck bool) bool {
+	if s.out != "" {
+		return s.by == pingOnVIP
+	}
+	return !isUnchecked && !isStuck
 }
 
 // isSuspect reports whether the clients of a server have to be watched.

@@ -140,12 +140,14 @@ func (w *Watch) round(ctx context.Context) {
 
 	targets := slices.SortedFunc(maps.Keys(w.servers), func(a, b target) int { return a.key.Compare(b.key) })
 	rounds := make([]round, len(targets))
+	isStuck := w.stuckServers()
 
 	var probes errgroup.Group
 	probes.SetLimit(maxConcurrent)
 	for i, t := range targets {
-		lateErrors := &w.servers[t].lateErrors
-		probes.Go(func() error { rounds[i] = w.probe(ctx, t, lateErrors); return nil })
+		s := w.servers[t]
+		onlyPings := s.onlyPings(t.probes.Unchecked, isStuck(t.key))
+		probes.Go(func() error { rounds[i] = w.probe(ctx, t, onlyPings, &s.lateErrors); return nil })
 	}
 	_ = probes.Wait() // no probe returns an error
 
@@ -155,9 +157,19 @@ func (w *Watch) round(ctx context.Context) {
 	}
 
 	if len(targets) > 0 {
-		w.record(d, targets, rounds)
+		w.record(d, targets, rounds, isStuck)
 	}
 	w.publish()
+}
+
+// stuckServers returns a test for the servers whose clients get no response.
+func (w *Watch) stuckServers() func(spec.ServerKey) bool {
+	findings := w.config.Findings()
+
+	return func(key spec.ServerKey) bool {
+		_, isStuck := findings[key.VirtualServer].Servers[key.Address]
+		return isStuck
+	}
 }
 
 // track follows the configuration. A renamed virtual server keeps what is known about its servers.
@@ -198,7 +210,7 @@ func (w *Watch) serverOf(t target, formerName string) *server {
 }
 
 // record passes each server its round. The connection table is read only while a server is about to be taken out.
-func (w *Watch) record(d spec.Desired, targets []target, rounds []round) {
+func (w *Watch) record(d spec.Desired, targets []target, rounds []round, isStuck func(spec.ServerKey) bool) {
 	hasSuspects := func() bool {
 		return slices.ContainsFunc(targets, func(t target) bool { return w.servers[t].isSuspect() })
 	}
@@ -212,13 +224,12 @@ func (w *Watch) record(d spec.Desired, targets []target, rounds []round) {
 		hasServed = sample()
 	}
 
-	findings, now := w.config.Findings(), time.Now()
+	now := time.Now()
 	for i, t := range targets {
 		s := w.servers[t]
-		_, stuck := findings[t.key.VirtualServer].Servers[t.key.Address]
 
 		// Before its first failure, the server may have been working.
-		s.record(rounds[i], t.probes.Unchecked, witnesses{served: s.isSuspect() && hasServed(t.key), stuck: stuck}, now)
+		s.record(rounds[i], t.probes.Unchecked, witnesses{served: s.isSuspect() && hasServed(t.key), stuck: isStuck(t.key)}, now)
 	}
 
 	switch {

@@ -24,8 +24,10 @@ import (
 //
 //   - "dead" is silent, and "closed" refuses everything.
 //   - "novip" ignores the VIP, and "onlyvip" refuses its own address.
+//   - "off" does not reply to ARP, "noping" ignores echo requests, and "limited" fails the test if it gets a SYN.
 //   - "serving" completes handshakes with new clients, and "stuck" has clients that get no response.
 type site struct {
+	t       *testing.T
 	mu      sync.Mutex
 	words   string
 	clients uint16
@@ -41,7 +43,11 @@ func (s *site) Probe(ctx context.Context, server netip.Addr, path spec.VIPPath) 
 	isOwn, isHandshake := path.VIP == server, path.Port != 0
 
 	switch {
-	case s.has("dead"), s.has("novip") && !isOwn:
+	case s.has("limited") && isHandshake:
+		s.t.Error("the server gets a SYN")
+	case s.has("off"):
+		return syscall.EHOSTUNREACH
+	case s.has("dead"), s.has("novip") && !isOwn, s.has("noping") && !isHandshake:
 		<-ctx.Done()
 		return spec.VIPError{Path: path}
 	case isHandshake && (s.has("closed") || s.has("onlyvip") && isOwn):
@@ -92,7 +98,7 @@ func (s *site) start(t *testing.T, d spec.Desired, ledger Ledger) (_ *Watch, sto
 
 func TestWatch(t *testing.T) {
 	t.Parallel()
-	const refusal, silence, lostVIP = "connection refused", "no response on port 80", "no response on the VIP 192.0.2.100:80"
+	const refusal, silence, lostVIP = "connection refused", "no response on port 80", "no response on the VIP 192.0.2.100"
 	const checked, nat, udp = "checked", `"forwarding_method":"nat"`, `"protocol":"udp"`
 
 	for name, tt := range map[string]struct {
@@ -109,10 +115,16 @@ func TestWatch(t *testing.T) {
 		"only on the VIP":              {"", []string{"novip|1m|", "dead|8s|" + silence, "novip|4s|"}},
 		"it binds only the VIP":        {"", []string{"|5s|", "onlyvip|30s|"}},
 		"a new firewall":               {"", []string{"|5s|", "dead serving|10s|", "dead|1m|", "|3s|", "dead|8s|" + silence}},
+		"a firewall while it is idle":  {"", []string{"|5s|", "dead|4m|" + silence, "dead serving|2m|", "dead|10m|"}},
+		"a closed port is not retried": {"", []string{"|5s|", "closed|8s|" + refusal, "closed serving|10m|" + refusal}},
+		"it limits connections":        {checked, []string{"limited|1m|", "limited novip|1m|" + lostVIP, "limited|3s|"}},
+		"it ignores pings":             {checked, []string{"noping novip|1m|", "noping novip stuck|12s|" + lostVIP + ":80", "noping|3s|"}},
+		"UDP on the VIP is away":       {udp, []string{"onlyvip|5s|", "dead|8s|no response to ping", "onlyvip|5s|", "onlyvip|1m|"}},
+		"the same without pings":       {udp, []string{"noping onlyvip|5s|", "dead|20s|", "noping onlyvip|1m|"}},
 		"a late client":                {"", []string{"|5s|", "dead serving|4s|", "dead|8s|" + silence}},
 		"dead from the start":          {"", []string{"dead|10s|", "dead stuck|8s|" + silence, "dead|4m|" + silence, "dead|2m|"}},
 		"clients fail, the probe not":  {nat, []string{"stuck|1m|"}},
-		"a restart keeps it out":       {"", []string{"|5s|", "dead|8s|" + silence, "restart", "dead|0s|" + silence, "dead|10m|" + silence, "|3s|"}},
+		"a restart keeps it out":       {"", []string{"|5s|", "dead|8s|" + silence, "restart", "off|0s|" + silence, "off|10m|" + silence, "|3s|"}},
 		"and forgets it once it works": {"", []string{"|5s|", "dead|8s|" + silence, "|3s|", "restart", "dead|1m|"}},
 		"UDP stops":                    {udp, []string{"|5s|", "closed|8s|" + refusal, "|3s|"}},
 		"UDP is switched off":          {udp, []string{"|5s|", "dead|8s|no response to ping"}},
@@ -136,7 +148,7 @@ func TestWatch(t *testing.T) {
 
 func follow(t *testing.T, d spec.Desired, steps []string) {
 	t.Helper()
-	s, ledger := &site{}, store.LedgerOf[Record](store.InMemory(), "liveness")
+	s, ledger := &site{t: t}, store.LedgerOf[Record](store.InMemory(), "liveness")
 	var w *Watch
 	stop := func() {}
 	defer func() { stop() }()

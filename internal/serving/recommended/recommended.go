@@ -51,6 +51,18 @@ func Derive(stored spec.Desired, facts Facts) (spec.Desired, Values) {
 	return running, values
 }
 
+// WithoutDrains returns running instances without their derived drain_timeout.
+func (values Values) WithoutDrains(running map[string]spec.VRRPInstance) map[string]spec.VRRPInstance {
+	all := maps.Clone(running)
+	for name, v := range all {
+		if derived := values.Instances[name]; derived != nil && derived.DrainTimeout != nil {
+			v.DrainTimeout = nil
+			all[name] = v
+		}
+	}
+	return all
+}
+
 // sysctlsOf returns the zero value if none is configured.
 func sysctlsOf(d spec.Desired) spec.IPVSSysctls {
 	if d.IPVSSettings == nil || d.IPVSSettings.Sysctls == nil {

@@ -207,3 +207,14 @@ func TestInterfaceSysctls(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADerivedDrainCanBeLeftOut(t *testing.T) {
+	t.Parallel()
+	for option, stays := range map[string]bool{on: false, `"drain_timeout":"5m"`: true} {
+		running, values := recommended.Derive(tracking(`"http":{"port":80}`, "", option), recommended.Usual())
+
+		if v := values.WithoutDrains(running.VRRPInstances)["vi"]; (v.DrainTimeout != nil) != stays {
+			t.Errorf("with %s, drain_timeout is %v", option, v.DrainTimeout)
+		}
+	}
+}
