@@ -43,17 +43,19 @@ func TestRemovingSyncWarnsOnlyIfNoneIsDerived(t *testing.T) {
 	t.Parallel()
 	before := impact.Present[spec.IPVSSettings]{Spec: st.Decode[spec.IPVSSettings](`"connection_sync":{"interface":"eth0"}`)}
 	for name, tt := range map[string]struct {
-		desired spec.Desired
-		warns   bool
+		desired, planned spec.Desired
+		warns            bool
 	}{
-		"plain":       {st.State(), true},
-		"recommended": {st.State(st.Web(`"recommended":true`)), false},
-		"on no VIP":   {st.State(st.Web(`"recommended":true`), st.Instance("vi", 101)), true},
+		"plain":            {desired: st.State(), warns: true},
+		"recommended":      {desired: st.State(st.Web(`"recommended":true`))},
+		"by the same plan": {desired: st.State(), planned: st.State(st.Web(`"recommended":true`))},
+		"on no VIP":        {desired: st.State(st.Web(`"recommended":true`), st.Instance("vi", 101)), warns: true},
 	} {
 		s := st.Snapshot(tt.desired, "vi")
 		diags := settingsImpact(impact.Change[spec.IPVSSettings]{
 			Snapshots: map[string]*spec.Snapshot{"d1": s, "d2": s},
 			Before:    map[string]impact.Present[spec.IPVSSettings]{"d1": before, "d2": before},
+			Planned:   func(spec.Subject, string) spec.Desired { return tt.planned },
 			Known:     func(...string) bool { return true },
 		})
 		if (len(diags) > 0) != tt.warns {

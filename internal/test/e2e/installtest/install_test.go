@@ -117,7 +117,7 @@ func followReadme(t *testing.T, u *user) {
 	output := u.run(t, cli+`git clone -q --depth 1 "file://$ORIGIN" src; cd src
 		sed -i "s,`+documented+`,$LVS_ENDPOINT," examples/quickstart/main.tf
 		export TF_CLI_ARGS=-no-color
-		`+commands+`wait`, commitVersion, "Resources: 6 added", "all is well", "Resources: 0 added, 1 changed")
+		`+commands+`wait`, commitVersion, "Resources: 5 added", "all is well", "Resources: 0 added, 1 changed")
 
 	if plan := codeBlock(t, quickstart, "will be updated in-place"); !strings.Contains(essence(output), essence(plan)) {
 		t.Errorf("the README shows the plan\n%s\nbut its commands print:\n%s", plan, output)

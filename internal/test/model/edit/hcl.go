@@ -14,6 +14,7 @@ var resourceTypes = slices.Concat(namedKinds, []string{"real_server", "real_serv
 // HCL returns the locals and resources. The provider is configured through its environment variables.
 func (c Config) HCL(sources ...Source) string {
 	c = c.folded()
+	c.acknowledgeIdleWeight()
 	for _, s := range sources {
 		c.takeFrom(s)
 	}

@@ -1,6 +1,7 @@
 package edit
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,4 +28,16 @@ func (c Config) HasIdleWeight() bool {
 	}
 
 	return !c.Preempts() || slices.Min(weights) <= slices.Max(priorities)-slices.Min(priorities)
+}
+
+// acknowledgeIdleWeight sets meant, as the operator has to before the plan accepts such a weight.
+func (c Config) acknowledgeIdleWeight() {
+	if !c.HasIdleWeight() {
+		return
+	}
+
+	for _, path := range c.resources("vrrp_instance") {
+		codes := cmp.Or(c.values[path+".meant"], "[]")
+		c.set(path+".meant", strings.Replace(codes, "[", `["weight_too_small", "weight_without_preempt", `, 1))
+	}
 }
