@@ -114,7 +114,7 @@ resource "lvs_virtual_server" "test" {
 			Config: first, ConfigPlanChecks: noChanges(),
 		},
 		importStep(),
-		resource.TestStep{Config: second, PostApplyFunc: has(nil, map[string]spec.Track{"www": {Inverse: true}})},
+		resource.TestStep{Config: second, PostApplyFunc: has(nil, map[string]spec.Track{"www": {WeightOmitted: true, Inverse: true}})},
 		resource.TestStep{Config: twoMemberConfig(directors, ""), PostApplyFunc: has(nil, nil)},
 		resource.TestStep{
 			Config:      twoMemberConfig(directors, `track_virtual_servers = { mail = {} }`),

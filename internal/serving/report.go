@@ -192,7 +192,7 @@ func servesClients(s *spec.Snapshot, name string) spec.Answer {
 		return no(Unanswered, s.VirtualServers[name].Status.Unanswered)
 	case answer.Reason == BackupServers && poolOf(s.VirtualServers[name]).serving > 0:
 		answer.Verdict = spec.VerdictYes
-	case answer.Reason == FailOpen:
+	case answer.Reason == FailOpen && witnessed(s.VirtualServers[name].Status.Path, "").Verdict != spec.VerdictNo:
 		answer.Verdict = spec.VerdictUnknown
 	case answer.Verdict == spec.VerdictYes && isUnverified(s.VirtualServers[name]):
 		return unknown(spec.ReasonCheckInconclusive, "every real server in use is full or rejects the check's login")

@@ -68,7 +68,11 @@ func (o Observed) Excuses(object spec.Subject) bool {
 	}
 
 	status, _ := o.Balancer.ServiceStatus(object.Name)
-	if status.LiveWeight == 0 || status.SorryServer || status.FailingOpen {
+	if status.FailingOpen {
+		// The narrow form is a guess, and only the witness can tell a wrong check from dead servers.
+		return !d.VirtualServers[object.Name].FailOpen.IsNarrow()
+	}
+	if status.LiveWeight == 0 || status.SorryServer {
 		return true
 	}
 

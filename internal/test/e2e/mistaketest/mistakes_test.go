@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -132,9 +133,12 @@ func TestOneArmedNATIsUnverifiedWithoutAnAlarm(t *testing.T) {
 		mistake{name: "a short prefix cuts off nat clients", edit: []string{"{vip}/{bits}", "{vip}/{short}"}, want: "check the prefix lengths"},
 		mistake{name: "upper_threshold = 1", edit: thresholds, want: "rolled back"},
 	)
-	output, err := s.terraform.Run(t.Context(), "plan", "-destroy", "-target", "lvs_ipvs_settings.all")
-	if !strings.Contains(output, "IPVS Settings Resource Gives Up IP Forwarding") || !strings.Contains(output, "Removed Sysctls Stay On") {
-		t.Errorf("plan: %v: %s", err, output)
+	for _, derives := range []bool{true, false} {
+		s.mustApply(t, "# service", "recommended = "+strconv.FormatBool(derives))
+		output, err := s.terraform.Run(t.Context(), "plan", "-destroy", "-target", "lvs_ipvs_settings.all")
+		if strings.Contains(output, "Gives Up IP Forwarding") == derives || !strings.Contains(output, "Removed Sysctls Stay On") {
+			t.Errorf("plan with recommended = %t: %v: %s", derives, err, output)
+		}
 	}
 	s.base = strings.Replace(s.base, "ip_forward = true", "ip_forward = false", 1)
 	s.terraform.Setenv("LVS_VERIFY_CHANGES", "false")

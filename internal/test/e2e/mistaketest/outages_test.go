@@ -83,10 +83,11 @@ func (s *site) suffer(t *testing.T, outages ...outage) {
 	}
 }
 
-// Without the agent's help, the kernel keeps these clients on a server that is gone for minutes.
+// Without the agent's help, the kernel keeps these clients on a server that is gone for minutes. No sysctl is derived here.
 func TestClientsLeaveARemovedServer(t *testing.T) {
 	testmark.Long(t)
-	s := newSite(t, ipv4, strings.Replace(instance+service, `"{[}{net}22{]}:80" = { weight = 1 }`, "", 1))
+	plain := strings.NewReplacer(`"{[}{net}22{]}:80" = { weight = 1 }`, "", "# service", "recommended = false\n# service")
+	s := newSite(t, ipv4, plain.Replace(instance+service))
 	// answers sends a request from one source port, and reports whether a server responds to it.
 	responds := func(port int, server string) bool {
 		output, _ := s.Client.Output(t.Context(), "curl", "-s", "-m", "1", "--noproxy", "*", "--local-port", strconv.Itoa(port), "http://10.77.0.100/")

@@ -178,9 +178,11 @@ func emptiedByChecks(t *testing.T, p *managedPair) func() {
 		t.Fatal("d1 has no server to lose")
 	}
 
-	undo := cutOff(d1)(t, p)
+	// After timeouts, the service would fail open.
+	const rule = " OUTPUT -p tcp -d 192.0.2.21,192.0.2.22 --dport 80 -j REJECT --reject-with tcp-reset"
+	shell(t, p.D1, "iptables-legacy -w -I"+rule)
 	lab.Poll(t, 500*time.Millisecond, "d1 has taken both servers out", func() bool { return !hasServers() })
-	return undo
+	return func() { shell(t, p.D1, "iptables-legacy -w -D"+rule) }
 }
 
 func deletedFromKernel(t *testing.T, p *managedPair) func() {

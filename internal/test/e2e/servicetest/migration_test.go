@@ -128,10 +128,10 @@ func newMigration(t *testing.T) *migration {
 	}
 	startMigrationServers(t, network)
 	for _, d := range m.running {
-		// keepalived began before there were real servers.
+		// keepalived began before there were real servers. With inhibit_on_failure, it lists them with weight 0 until they pass.
 		m.eventually(t, d.Name()+" has both servers of both services", func() bool {
 			m.tables[d] = sortedTable(t, d)
-			return strings.Count(m.tables[d], "-a ") == 4
+			return strings.Count(m.tables[d], "-a ") == 4 && !strings.Contains(m.tables[d], "-w 0")
 		})
 	}
 	m.startClients(t, network)
