@@ -68,11 +68,7 @@ func (o Observed) Excuses(object spec.Subject) bool {
 	}
 
 	status, _ := o.Balancer.ServiceStatus(object.Name)
-	if status.FailingOpen {
-		// The narrow form is a guess, and only the witness can tell a wrong check from dead servers.
-		return !d.VirtualServers[object.Name].FailOpen.IsNarrow()
-	}
-	if status.LiveWeight == 0 || status.SorryServer {
+	if status.LiveWeight == 0 || status.SorryServer || status.FailingOpen {
 		return true
 	}
 
@@ -85,6 +81,16 @@ func (o Observed) Excuses(object spec.Subject) bool {
 		}
 	}
 	return failing && passing
+}
+
+// Guesses implements witness.Director.
+func (o Observed) Guesses(object spec.Subject) bool {
+	if object.Kind != spec.KindVirtualServer || !o.Running().VirtualServers[object.Name].FailOpen.IsNarrow() {
+		return false
+	}
+
+	status, _ := o.Balancer.ServiceStatus(object.Name)
+	return status.FailingOpen
 }
 
 // Suspect implements witness.Director. The holder then reads the firewall again.

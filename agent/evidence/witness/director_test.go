@@ -170,3 +170,5 @@ func newWitness(d Director) *Witness {
 	}
 	return w
 }
+
+func (*fakeDirector) Guesses(spec.Subject) bool { return false }

@@ -37,6 +37,8 @@ type Director interface {
 	Ask(ctx context.Context, partner string, r spec.WitnessRequest) (spec.WitnessReport, error)
 	// Excuses reports whether health checks or trackers already explain why connections to an object fail.
 	Excuses(spec.Subject) bool
+	// Guesses reports whether a service fails open by default. Only the witness can then tell a wrong check from dead servers.
+	Guesses(spec.Subject) bool
 	// Scheduled and Connections are those of balance.Balancer.
 	Scheduled(context.Context, map[string]spec.VirtualServer) (map[string]uint64, error)
 	Connections(ctx context.Context, service string) (map[netip.AddrPort]uint64, error)
@@ -201,7 +203,7 @@ func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
 
 	for _, t := range targets {
 		seen := results[t.socket()]
-		excused := seen.failed() && w.director.Excuses(t.object)
+		excused := seen.failed() && w.director.Excuses(t.object) && !w.director.Guesses(t.object)
 
 		w.mu.Lock()
 		suspect := w.recordOf(t).add(t, seen, excused, time.Now())
