@@ -66,6 +66,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	t.Run("slow first server", p.slowFirstServer)
 	t.Run("local_clients", p.localClients)
 	t.Run("drain_unsupported", p.drainUnsupported)
+	t.Run("left_out", p.leftOut)
 	t.Run("reset_unsupported", p.resetUnsupported)
 	t.Run("table_differs", p.foreignTable)
 	t.Run("stateful firewall", p.statefulFirewall)
@@ -163,7 +164,7 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 func elsewhere() []string {
 	return []string{"addresses_taken", "networkd_keeps_routes", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed",
 		"firewall_tracking", "serving", "local_clients", "drain_unsupported", "serving_advice", "unprotected", "binary_unlocked",
-		"reset_unsupported", "script_breaks_failover", "script_differs", "unit_disabled"}
+		"reset_unsupported", "script_breaks_failover", "script_differs", "unit_disabled", "left_out"}
 }
 
 func TestEveryCauseHasALab(t *testing.T) {
@@ -187,6 +188,18 @@ func (p *pair) drainUnsupported(t *testing.T) {
 
 	if got := adviceOf(p.examine(t, p.D1)); !strings.Contains(got, "drain_unsupported") {
 		t.Errorf("the advice is %q, want drain_unsupported", got)
+	}
+}
+
+// The pair's other virtual servers are not recommended, so no IPVS sysctl is derived.
+func (p *pair) leftOut(t *testing.T) {
+	testmark.Long(t)
+	put(t, p.D1, "virtual-servers/derived", `{"address":"192.0.2.100","port":99,"forwarding_method":"dr","recommended":true}`)
+	defer p.settle(t)
+	defer p.D1.MustCall(t, http.MethodDelete, "/v1/virtual-servers/derived", "")
+
+	if got := adviceOf(p.examine(t, p.D1)); !strings.Contains(got, "left_out") {
+		t.Errorf("the advice is %q, want left_out", got)
 	}
 }
 

@@ -15,7 +15,6 @@ var repeats = map[string]string{
 	"drift is not repaired":       "sync has stopped",
 
 	"all servers have weight 0": "all servers are drained",
-	"all servers are dead":      "the active director loses its servers, and cannot yield",
 	"the partner is empty":      "the partner has other servers",
 }
 
