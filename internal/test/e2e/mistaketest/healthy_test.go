@@ -26,12 +26,13 @@ func TestHealthyPairRaisesNoAlarm(t *testing.T) {
 		all, _ := s.verdict(t)
 		return all.VRRPInstances["web"].Path.Reason == spec.ReasonWitnessed
 	})
-	earlier, edits := len(s.D1.Log()), 0
+	// Either director may have been active before the local service was listening.
+	earlier1, earlier2, edits := len(s.D1.Log()), len(s.D2.Log()), 0
 	for end := time.Now().Add(*healthyFor); time.Now().Before(end); time.Sleep(min(30*time.Second, time.Until(end))) {
 		edits++
 		s.mustApply(t, "weight = 1", fmt.Sprint("weight = ", 1+edits), "# instance", fmt.Sprintf(`virtual_routes = [{ destination = "198.18.%d.0/24" }]`, edits%256))
 	}
-	for d, log := range map[*director.Director]string{s.D1: s.D1.Log()[earlier:], s.D2: s.D2.Log()} {
+	for d, log := range map[*director.Director]string{s.D1: s.D1.Log()[earlier1:], s.D2: s.D2.Log()[earlier2:]} {
 		if alarms := strings.Count(log, "clients cannot connect"); alarms > 0 {
 			t.Errorf("%s has raised %d alarms", d.Host.Name(), alarms)
 		}

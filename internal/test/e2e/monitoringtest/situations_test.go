@@ -52,13 +52,14 @@ func situations() []situation {
 		{"all servers are drained", drained("192.0.2.21:80", "192.0.2.22:80"), false, notServed, down, outageAlert},
 		{"all servers have weight 0", calls("d1 d2", put, web+"/real-servers/192.0.2.21:80 "+web+"/real-servers/192.0.2.22:80", `{"weight":0}`),
 			false, notServed, down, outageAlert},
-		{"all servers are dead", onPair(unplugged(rs1, rs2)), false, notServed, down, outageAlert},
+		{"all servers are dead", onPair(unplugged(rs1, rs2)), false, notServed, "Virtual Server web Is Failing Open", outageAlert},
 		{"the active director loses its servers, and cannot yield", withoutSuccessor(emptiedByChecks), false, notServed, down, outageAlert},
 		{"the service is deleted from the kernel", withoutSuccessor(deletedFromKernel), false, notServed, down, outageAlert},
-		{"only the active director loses its servers", cutOff(d1), true, notRedundant, "Is Not Redundant", standbyAlert},
+		{"only the active director loses its servers", cutOff(d1, refusedChecks), true, notRedundant, "Is Not Redundant", standbyAlert},
 		{"the partner is empty", calls("d2", deleteCall, instance+" "+web+"?cascade=true", ""), true, notRedundant, "missing", standbyAlert},
 		{"the partner has other servers", calls("d2", deleteCall, web+"/real-servers/192.0.2.22:80", ""), true, notRedundant, "missing", standbyAlert},
-		{"only the backup loses its servers", cutOff(d2), true, notRedundant, "Is Not Redundant", standbyAlert},
+		{"only the backup loses its servers", cutOff(d2, refusedChecks), true, notRedundant, "Is Not Redundant", standbyAlert},
+		{"only the backup's checks time out", cutOff(d2, unansweredChecks), true, "web", "failing open", "LVSServiceFailsOpen"},
 		{"the partner is gone", onPair(killed(d2)), true, "d2 cannot be reached", "Director Unreachable", "LVSDirectorIsAway"},
 		{"a server is drained only on the backup", reversible(calls("d2", post, web+"/real-servers/192.0.2.21:80/drain", ""),
 			calls("d2", deleteCall, web+"/real-servers/192.0.2.21:80/drain", "")), true, "partially drained: web", "in maintenance", "LVSClusterIsInconsistent"},
@@ -156,8 +157,13 @@ func foreignVIP(t *testing.T, p *managedPair) func() {
 	}
 }
 
-func cutOff(of func(*pair) *director.Director) maker {
-	const rule = " INPUT -p tcp --sport 80 -j DROP"
+// These rules stop a director's checks, but not its clients. A refusal takes the servers out, and timeouts make it fail open.
+const (
+	refusedChecks    = " OUTPUT -p tcp -d 192.0.2.21,192.0.2.22 --dport 80 -j REJECT --reject-with tcp-reset"
+	unansweredChecks = " INPUT -p tcp --sport 80 -j DROP"
+)
+
+func cutOff(of func(*pair) *director.Director, rule string) maker {
 	return func(t *testing.T, p *managedPair) func() {
 		shell(t, of(p.pair), "iptables-legacy -w -I"+rule)
 		return func() { shell(t, of(p.pair), "iptables-legacy -w -D"+rule) }
@@ -178,11 +184,9 @@ func emptiedByChecks(t *testing.T, p *managedPair) func() {
 		t.Fatal("d1 has no server to lose")
 	}
 
-	// After timeouts, the service would fail open.
-	const rule = " OUTPUT -p tcp -d 192.0.2.21,192.0.2.22 --dport 80 -j REJECT --reject-with tcp-reset"
-	shell(t, p.D1, "iptables-legacy -w -I"+rule)
+	shell(t, p.D1, "iptables-legacy -w -I"+refusedChecks)
 	lab.Poll(t, 500*time.Millisecond, "d1 has taken both servers out", func() bool { return !hasServers() })
-	return func() { shell(t, p.D1, "iptables-legacy -w -D"+rule) }
+	return func() { shell(t, p.D1, "iptables-legacy -w -D"+refusedChecks) }
 }
 
 func deletedFromKernel(t *testing.T, p *managedPair) func() {

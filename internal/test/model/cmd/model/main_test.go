@@ -51,7 +51,7 @@ func TestFixedSeedHasNoViolation(t *testing.T) {
 
 func TestOracleNoticesAnUnverifiedMistake(t *testing.T) {
 	testmark.Long(t)
-	const sequence = "single/group/1: virtual_server.health_check.http.path=/health"
+	const sequence = "single/group/1: virtual_server.recommended=false; virtual_server.health_check.http.path=/health"
 	output := runModel(t, bench.StatusMissed, "-unverified", "-replay", sequence)
 	for _, want := range []string{`violates "mistakes fail"`, `violates "new connections are served"`, "-replay '" + sequence} {
 		if !strings.Contains(output, want) {
