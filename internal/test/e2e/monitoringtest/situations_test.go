@@ -59,7 +59,7 @@ func situations() []situation {
 		{"the partner is empty", calls("d2", deleteCall, instance+" "+web+"?cascade=true", ""), true, notRedundant, "missing", standbyAlert},
 		{"the partner has other servers", calls("d2", deleteCall, web+"/real-servers/192.0.2.22:80", ""), true, notRedundant, "missing", standbyAlert},
 		{"only the backup loses its servers", cutOff(d2, refusedChecks), true, notRedundant, "Is Not Redundant", standbyAlert},
-		{"only the backup's checks time out", cutOff(d2, unansweredChecks), true, "web", "failing open", "LVSServiceFailsOpen"},
+		{"only the backup's checks time out", cutOff(d2, unansweredChecks), true, notRedundant, "failing open", "LVSServiceFailsOpen"},
 		{"the partner is gone", onPair(killed(d2)), true, "d2 cannot be reached", "Director Unreachable", "LVSDirectorIsAway"},
 		{"a server is drained only on the backup", reversible(calls("d2", post, web+"/real-servers/192.0.2.21:80/drain", ""),
 			calls("d2", deleteCall, web+"/real-servers/192.0.2.21:80/drain", "")), true, "partially drained: web", "in maintenance", "LVSClusterIsInconsistent"},
