@@ -12,7 +12,7 @@ import (
 // This file has the sysctls that recommended virtual servers derive. Nobody has asked for them, so one that the host cannot provide
 // is left out, fails no pass and is never drift.
 
-// defaultConnReuseMode is the kernel's. Any other value is somebody's decision.
+// defaultConnReuseMode is the kernel's. Any other value is an operator's decision.
 const defaultConnReuseMode = 1
 
 // DerivedSysctls returns the result of the last pass. The caller must not modify it.
