@@ -69,6 +69,7 @@ func (r *virtualRouter) electionState(now time.Duration) spec.ElectionState {
 		Started:         new(spec.Duration(now - r.reception.started)),
 		AdvertOverdue:   r.reception.isOverdue(now) || r.machine.Muted(),
 		AdvertsBlocked:  r.reception.isBlocked(now),
+		Unfit:           r.machine.Unfit(),
 	}
 }
 

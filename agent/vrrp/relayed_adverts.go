@@ -1,6 +1,7 @@
 package vrrp
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -61,6 +62,18 @@ func (e *Engine) Relay(requested time.Time, partner map[string]spec.ElectionStat
 		for _, r := range l.routers {
 			if theirs, has := partner[r.name()]; has {
 				r.relay(l, date, theirs)
+			}
+		}
+	})
+}
+
+// StayOut keeps unfit instances from taking over, because another host responds for their VIPs. The next call must come within
+// the given time. StayOut does not block.
+func (e *Engine) StayOut(names []string, within time.Duration) {
+	e.liveLoop.post(func(l *eventLoop) {
+		for _, r := range l.routers {
+			if !l.suspended && slices.Contains(names, r.name()) {
+				r.step(l, l.Now(), election.Occupied{Within: within})
 			}
 		}
 	})

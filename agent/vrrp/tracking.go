@@ -88,6 +88,16 @@ func hasLocalWeight(v spec.VRRPInstance) bool {
 	return false
 }
 
+// dropsForFault reports whether a failed script drops the priority to 1 in place of a fault.
+func dropsForFault(v spec.VRRPInstance) bool {
+	for _, t := range v.TrackScripts {
+		if t.ReplacesFault {
+			return true
+		}
+	}
+	return false
+}
+
 func sorted(tracks map[string]spec.Track) []string { return slices.Sorted(maps.Keys(tracks)) }
 
 // trackReasons are the user-facing messages.

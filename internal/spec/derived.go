@@ -34,7 +34,7 @@ func (v VRRPInstance) With(derived *DerivedInstance) VRRPInstance {
 	v.TrackScripts = maps.Clone(v.TrackScripts)
 	for name, t := range v.TrackScripts {
 		if weight, isDerived := derived.Weights[name]; isDerived && t.WeightOmitted {
-			t.Weight, t.WeightOmitted = weight, false
+			t.Weight, t.WeightOmitted, t.ReplacesFault = weight, false, true
 		}
 		if proves, isDerived := derived.ProvesService[name]; isDerived && t.ProvesService == nil {
 			t.ProvesService = &proves

@@ -27,6 +27,8 @@ type ElectionState struct {
 	Started         *Duration  `json:"started,omitzero" doc:"how long ago it started; stepped_down covers only that time"`
 	AdvertOverdue   bool       `json:"advert_overdue,omitzero" doc:"it is not active, and has not received the latest advert of an active router"`
 	AdvertsBlocked  bool       `json:"adverts_blocked,omitzero" doc:"as in the status of the instance"`
+	// Unfit means that it is a backup whose priority has dropped to 1 in place of a fault. Partners do not need that.
+	Unfit bool `json:"-"`
 
 	SyncGroup  string        `json:"sync_group,omitempty"`
 	LastActive netip.Addr    `json:"last_active,omitzero" doc:"like active_router, but also set in fault"`

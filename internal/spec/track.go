@@ -10,6 +10,8 @@ type Track struct {
 	Weight int `json:"weight" minimum:"-253" maximum:"253" required:"false" doc:"above 0: added while it passes; below 0: subtracted while it fails; 0: the instance is in fault while it fails; defaults to 0, unless recommended derives it"`
 	// WeightOmitted tells an omitted Weight from an explicit 0. Only a recommended instance keeps that difference.
 	WeightOmitted bool `json:"-"`
+	// ReplacesFault marks a derived Weight, which drops the priority to 1.
+	ReplacesFault bool `json:"-"`
 	Inverse       bool `json:"inverse,omitzero" required:"false" default:"false" doc:"inverts the weight: above 0, subtracted while it passes; below 0, added while it fails; 0: in fault while it passes"`
 	// ProvesService is nil for the default: see Proves.
 	ProvesService *bool `json:"proves_service,omitzero" required:"false" doc:"whether a director on which the tracker fails cannot serve the VIPs; defaults to true for a check script with probes or a unit, unless inverse is set"`

@@ -17,6 +17,9 @@ const (
 	// sent, with a wait that doubles from firstWait.
 	maxSolicitations = 5
 	firstWait        = 20 * time.Millisecond
+
+	// anyMAC accepts the response of any host.
+	anyMAC = ""
 )
 
 // holdings are the instances in which a partner's API reports it active, by the network of their VIPs. The API may use another
@@ -91,7 +94,8 @@ func (p *poller) responds(ctx context.Context, iface string, vips []spec.Electio
 		vip := vips[i%len(vips)]
 
 		attempt, cancel := context.WithTimeout(ctx, firstWait<<i)
-		replied, err := p.Neighbors.Solicit(attempt, iface, vip.Address, func(mac net.HardwareAddr) bool { return mac.String() == vip.MAC })
+		isPartner := func(mac net.HardwareAddr) bool { return vip.MAC == anyMAC || mac.String() == vip.MAC }
+		replied, err := p.Neighbors.Solicit(attempt, iface, vip.Address, isPartner)
 		cancel()
 		p.Budget.Spend(iface, neighbor.Cost(vip.Address))
 

@@ -136,6 +136,10 @@ func (d *director) setVersion(t *testing.T, version int) {
 	d.apply(t)
 }
 
+type failingScripts struct{}
+
+func (failingScripts) Script(string) (passing, known bool) { return false, true }
+
 func newDirector(t *testing.T, network vrrp.Network, host byte, priority int) *director {
 	t.Helper()
 	links, err := link.NewMemory(&link.MemoryLedger{})
@@ -152,6 +156,7 @@ func newDirector(t *testing.T, network vrrp.Network, host byte, priority int) *d
 	links.SetHardwareAddress("eth0", d.mac.String())
 
 	config := vrrp.Standalone(links, network)
+	config.Scripts = failingScripts{}
 	config.OnDoubt = func() { d.relay.Doubt() }
 	d.engine = vrrp.NewEngine(config)
 	d.relay = New(Config{Engine: d.engine, Partners: d, Neighbors: d, Handshakes: d,

@@ -115,8 +115,13 @@ func (p *poller) read(ctx context.Context, prompted bool) (result outcome) {
 	}
 
 	// After two intervals, there is still time for one attempt on a new connection.
-	limited, cancel := context.WithTimeout(ctx, max(2*shortestInterval(own), minTimeout))
+	timeout := max(2*shortestInterval(own), minTimeout)
+	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+
+	// The API may hang, so this does not wait for it.
+	occupied := make(chan bool, 1)
+	go func() { occupied <- p.keepUnfitOut(limited, own, 2*timeout) }()
 
 	requested := time.Now()
 	theirs, err := p.Partners.Election(limited, p.partner, !prompted)
@@ -156,7 +161,8 @@ func (p *poller) read(ctx context.Context, prompted bool) (result outcome) {
 	}
 
 	p.Engine.Relay(requested, inactive)
-	result.relayed = p.relayHoldings(ctx, requested, active, result.again)
+	relayed := p.relayHoldings(ctx, requested, active, result.again)
+	result.relayed = <-occupied || relayed
 	return result
 }
 

@@ -1,7 +1,7 @@
 // Package relay makes the partners' APIs a second channel for VRRP. While adverts are in doubt, it reads what they would
 // report, checks that an active partner responds on the VIPs' network, and passes the result to the state machines.
 //
-// It decides no election and delays none. If the API or the check fails, it passes nothing on, and plain VRRP decides.
+// If the API or the check fails, it passes nothing on, and plain VRRP decides. Only a backup that is unfit then still waits.
 package relay
 
 import (
@@ -19,6 +19,7 @@ import (
 type Engine interface {
 	Election(ctx context.Context) (spec.Election, error)
 	Relay(requested time.Time, partner map[string]spec.ElectionState)
+	StayOut(names []string, within time.Duration)
 }
 
 // Partners reads the other directors. *peers.Directory implements it.

@@ -181,7 +181,7 @@ func (g group) provesService(tracker spec.Track, script spec.CheckScript) (prove
 // mayHoldAsLastResort reports whether the lowest priority moves the VIPs as surely and as soon as a fault does.
 func (g group) mayHoldAsLastResort() bool {
 	needsFault := func(v spec.VRRPInstance) bool {
-		return isOwner(v) || !v.Preempt || v.PreemptDelay > 0 || runsProgramInFault(v)
+		return isOwner(v) || v.Priority == 1 || !v.Preempt || v.PreemptDelay > 0 || runsProgramInFault(v)
 	}
 	return g.service.IsStateless() && g.hasPartner && !g.some(needsFault)
 }

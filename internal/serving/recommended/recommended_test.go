@@ -56,6 +56,7 @@ func TestInstance(t *testing.T) {
 		"no preemption":       {tracking(proxy, "", `"preempt":false`), yields + "0 true"},
 		"a delay":             {tracking(proxy, "", `"preempt_delay":"5s"`), yields + "0 true"},
 		"a hook for faults":   {tracking(proxy, "", `"notify":{"fix":{"command":["/bin/fix"]}}`), yields + "0 true"},
+		"the lowest priority": {tracking(proxy, "", `"priority":1`), yields + "0 true"},
 		"an owner":            {tracking(proxy, "", `"priority":255`), "[] 5m0s 0 true"},
 		"explicit values":     {tracking(proxy, `"weight":0`, `"yield_on":[]`, `"drain_timeout":"0s"`), "[] 0s 0 true"},
 		"not recommended":     {tracking(proxy, "", `"recommended":false`), "[] none 0 true"},

@@ -108,7 +108,8 @@ func (m *Machine) follow(now time.Duration, a Advert) {
 // toleratesLowerPriority reports whether an active router of lower priority may stay active. An owner always preempts
 // it (§6.1), except after a Failover or during a hold. The first advert that could be preempted starts PreemptDelay.
 func (m *Machine) toleratesLowerPriority(now time.Duration) bool {
-	if m.failedOver || m.params.Hold {
+	staysAway := m.failedOver && !m.rivalIsUnfit()
+	if staysAway || m.params.Hold {
 		return true
 	}
 	if m.params.isOwner() {

@@ -165,6 +165,8 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 		m.giveWay(ev.Since)
 	case Doubt:
 		m.doubt(ev.Since)
+	case Occupied:
+		m.stayOut(now, ev)
 	case Relisten:
 		m.silence = silence{}
 	}

@@ -31,6 +31,8 @@ type Parameters struct {
 	// FastPreempt skips the timers when a priority drops: an active router advertises it immediately, and a backup that
 	// may preempt the sender waits only fastSkewTime.
 	FastPreempt bool
+	// DropsForFault means that the routers drop to the lowest priority in place of a fault. See Machine.Unfit.
+	DropsForFault bool
 	// Hold keeps a backup from becoming active, for example while the health of its real servers is unknown.
 	Hold bool
 	// Unheard means that the switch port may not be forwarding yet. Until an advert arrives, silence proves nothing.

@@ -51,6 +51,7 @@ type MachineState struct {
 	Listening        bool               `json:"listening,omitzero"`
 	Partners         int                `json:"partners,omitzero"`
 	MayBeFenced      bool               `json:"may_be_fenced,omitzero"`
+	DropsForFault    bool               `json:"drops_for_fault,omitzero"`
 	Standoff         Standoff           `json:"standoff,omitzero"`
 }
 
@@ -100,6 +101,7 @@ func (m *Machine) Snapshot() MachineState {
 		Listening:        p.Listening,
 		Partners:         p.Partners,
 		MayBeFenced:      p.MayBeFenced,
+		DropsForFault:    p.DropsForFault,
 		Standoff:         m.standoff,
 	}
 }
@@ -108,23 +110,24 @@ func (m *Machine) Snapshot() MachineState {
 func RestoreMachine(s MachineState) *Machine {
 	return &Machine{
 		params: Parameters{
-			Version:      s.Version,
-			Primary:      s.Primary,
-			Priority:     s.Priority,
-			Interval:     s.Interval.Std(),
-			Preempt:      s.Preempt,
-			PreemptDelay: s.PreemptDelay.Std(),
-			Hold:         s.Hold,
-			Grouped:      s.Grouped,
-			TieDelay:     s.TieDelay.Std(),
-			NeedsPermit:  s.NeedsPermit,
-			Restarting:   s.Restarting,
-			FastPreempt:  s.FastPreempt,
-			Unheard:      s.Unheard,
-			Listening:    s.Listening,
-			Partners:     s.Partners,
-			Deaf:         s.Deaf,
-			MayBeFenced:  s.MayBeFenced,
+			Version:       s.Version,
+			Primary:       s.Primary,
+			Priority:      s.Priority,
+			Interval:      s.Interval.Std(),
+			Preempt:       s.Preempt,
+			PreemptDelay:  s.PreemptDelay.Std(),
+			Hold:          s.Hold,
+			Grouped:       s.Grouped,
+			TieDelay:      s.TieDelay.Std(),
+			NeedsPermit:   s.NeedsPermit,
+			Restarting:    s.Restarting,
+			FastPreempt:   s.FastPreempt,
+			Unheard:       s.Unheard,
+			Listening:     s.Listening,
+			Partners:      s.Partners,
+			Deaf:          s.Deaf,
+			MayBeFenced:   s.MayBeFenced,
+			DropsForFault: s.DropsForFault,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),
