@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -31,6 +32,7 @@ type site struct {
 	mu      sync.Mutex
 	words   string
 	clients uint16
+	probes  atomic.Int64
 }
 
 func (s *site) has(word string) bool {
@@ -41,6 +43,7 @@ func (s *site) has(word string) bool {
 
 func (s *site) Probe(ctx context.Context, server netip.Addr, path spec.VIPPath) error {
 	isOwn, isHandshake := path.VIP == server, path.Port != 0
+	s.probes.Add(1)
 
 	switch {
 	case s.has("limited") && isHandshake:
@@ -144,6 +147,27 @@ func TestWatch(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { follow(t, d, tt.steps) })
 		})
 	}
+}
+
+func TestLargeDirectorProbes250ServersASecond(t *testing.T) {
+	t.Parallel()
+	const servers = 2000
+	d := st.With(spec.Desired{}, spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: st.Service(`"recommended":true`)})
+	d.RealServers = spec.Servers[spec.RealServer]{}
+	for i := range servers {
+		address := netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(i / 250), byte(1 + i%250)}), 80)
+		d.RealServers.Put(spec.ServerKey{VirtualServer: "web", Address: address}, spec.RealServer{Weight: 1})
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		s := &site{t: t}
+		_, stop := s.start(t, d, store.LedgerOf[Record](store.InMemory(), "liveness"))
+		defer stop()
+
+		if time.Sleep(39 * time.Second); s.probes.Load() != 5*servers {
+			t.Errorf("%d probes in 39 s, want a round every 8 s", s.probes.Load())
+		}
+	})
 }
 
 func follow(t *testing.T, d spec.Desired, steps []string) {
