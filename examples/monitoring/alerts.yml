@@ -228,7 +228,10 @@ groups:
           action: "Run `lvs-agent status` to see why the health checks fail."
 
       - alert: LVSServiceFailsOpen
-        expr: max by (job, virtual_server) (lvs_virtual_server_failing_open) == 1
+        # A backup that fails open has no clients. LVSBackupIsInDoubt covers it.
+        expr: |
+          max by (job, virtual_server) (lvs_virtual_server_failing_open) == 1
+            unless min by (job, virtual_server) (lvs_virtual_server_served) == 1
         for: 15s
         labels: { severity: critical }
         annotations:

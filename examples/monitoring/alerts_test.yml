@@ -302,6 +302,22 @@ tests:
           - labels: '{alertname="LVSServiceFailsOpen"}'
             value: 1
 
+  - name: only a backup fails open
+    interval: 15s
+    input_series:
+      - series: 'lvs_virtual_server_failing_open{job="lvs",instance="d2",virtual_server="web"}'
+        values: '0x20 1x100'
+      - series: 'lvs_virtual_server_served{job="lvs",instance="d2",virtual_server="web"}'
+        values: '1x120'
+      - series: 'lvs_serving_problems{job="lvs",instance="d2",code="not_redundant"}'
+        values: '0x20 1x100'
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{alertname="LVSBackupIsInDoubt"}'
+            value: 1
+
   - name: an apply leaves a change staged
     interval: 15s
     input_series:

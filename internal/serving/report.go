@@ -192,12 +192,18 @@ func servesClients(s *spec.Snapshot, name string) spec.Answer {
 		return no(Unanswered, s.VirtualServers[name].Status.Unanswered)
 	case answer.Reason == BackupServers && poolOf(s.VirtualServers[name]).serving > 0:
 		answer.Verdict = spec.VerdictYes
-	case answer.Reason == FailOpen && witnessed(s.VirtualServers[name].Status.Path, "").Verdict != spec.VerdictNo:
+	case answer.Reason == FailOpen && !ClientsCannotConnect(s, name):
 		answer.Verdict = spec.VerdictUnknown
 	case answer.Verdict == spec.VerdictYes && isUnverified(s.VirtualServers[name]):
 		return unknown(spec.ReasonCheckInconclusive, "every real server in use is full or rejects the check's login")
 	}
 	return answer
+}
+
+// ClientsCannotConnect reports whether the test connections to a director's service fail.
+func ClientsCannotConnect(s *spec.Snapshot, name string) bool {
+	service, _ := s.Service(name)
+	return witnessed(service.Status.Path, "").Verdict == spec.VerdictNo
 }
 
 func hasUnansweredServers(s *spec.Snapshot, service string) bool {

@@ -22,7 +22,7 @@ func serviceOutage(c *serving.Judge, name string) (condition string, _ spec.Warn
 	switch {
 	case answer.Reason == serving.BelowQuorum:
 		condition = "Is Below Its Quorum"
-	case answer.Reason == serving.FailOpen:
+	case answer.Reason == serving.FailOpen && !serving.ClientsCannotConnect(c.Cluster[answer.Director], name):
 		condition = "Is Failing Open"
 	case answer.Reason == serving.BackupServers:
 		condition = "Is Using Its Backup Servers"
@@ -46,7 +46,7 @@ func redundancyWarning(c *serving.Judge, name string) (condition string, _ spec.
 
 	switch answer := c.Redundant(name); answer.Reason {
 	case serving.ChecksFail, serving.NoWeight, serving.Ineligible, serving.NotProgrammed, serving.NoRoute, serving.NotForwarded,
-		serving.SourcesDiffer:
+		serving.SourcesDiffer, serving.FailOpen:
 		return "Is Not Redundant", spec.Warning{Code: spec.WarningNotRedundant, Object: subject, Message: answer.String()}
 	}
 	return "", spec.Warning{}
