@@ -46,12 +46,16 @@ func (c *Checker) recordForTarget(t *target, r result, changes *healthChanges) {
 		c.logOf(t).Warn("check is inconclusive", "reason", r.err)
 	}
 
-	before, wasRefuted := t.counter.health, t.refuted
+	before, wasRefuted, wasDown := t.counter.health, t.refuted, t.last.down
 	c.reviewRole(t, r)
 	healthChanged := t.record(r)
 
-	// That decides whether an unhealthy server may fail open.
-	if t.refuted != wasRefuted && t.counter.health == spec.Unhealthy && !t.id.isScript() {
+	// The kind of failure decides whether a server may fail open, and whether a script causes a fault.
+	failsDifferently := t.refuted != wasRefuted
+	if t.id.isScript() {
+		failsDifferently = t.last.down != wasDown
+	}
+	if failsDifferently && t.counter.health == spec.Unhealthy {
 		changes.add(t.id)
 	}
 

@@ -223,6 +223,7 @@ func (a *assembler) assembleVRRP() {
 		StartupHold:  s.Config.StartupHold,
 		LinkUpHold:   s.Config.LinkUpHold,
 
+		HasStopped:     func(script string) bool { return s.Checker.ScriptState(script).Stopped },
 		FailsInRestart: s.Checker.FailsInRestart,
 		WasFailedOver:  s.Failovers.Has,
 

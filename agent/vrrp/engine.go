@@ -34,6 +34,8 @@ type Config struct {
 	Services     Services
 	// LastResort reports whether a virtual server is up only because it fails open.
 	LastResort func(virtualServer string) bool
+	// HasStopped reports whether a check script fails because its service is known not to run.
+	HasStopped func(script string) bool
 	// FailsInRestart reports whether a check script fails while a hook may still be restarting its service.
 	FailsInRestart func(script string) bool
 	// Fence returns why an instance must be in fault although its check scripts may pass, or "".

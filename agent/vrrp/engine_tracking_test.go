@@ -49,6 +49,39 @@ func TestEngine_TrackedInterfacesChangeThePriority(t *testing.T) {
 	})
 }
 
+func TestEngine_DerivedWeightIsAFaultOnlyIfAllChecksFindTheServiceStopped(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		stopped := &scripts{verdicts: map[string]bool{}}
+		d := start(t, vrrp.NewMemoryNetwork(), "192.0.2.11/24", &link.MemoryLedger{}, func(c *vrrp.Config) {
+			c.HasStopped = func(name string) bool { is, _ := stopped.Script(name); return is }
+		})
+		fail := func(name string, isStopped bool) {
+			stopped.set(name, isStopped)
+			d.scripts.fail(name)
+			d.engine.Trigger()
+			synctest.Wait()
+		}
+		holdsAsLastResort := func() bool { return d.hasVIP() && d.status().EffectivePriority == 1 }
+
+		v, derived := instance(150), spec.Track{Weight: -253, ReplacesFault: true}
+		v.TrackScripts = map[string]spec.Track{"http": derived, "https": derived}
+		d.set(web(v))
+
+		fail("https", true)
+		eventually(t, "one port is closed", holdsAsLastResort)
+		fail("http", true)
+		eventually(t, "both are closed", d.is(spec.InstanceFault))
+		fail("http", false)
+		eventually(t, "one responds with an error", holdsAsLastResort)
+
+		v.TrackScripts = map[string]spec.Track{"https": {Weight: -253}}
+		d.set(web(v))
+		synctest.Wait()
+		eventually(t, "the weight is explicit", holdsAsLastResort)
+	})
+}
+
 func TestEngine_TrackedVirtualServersChangeThePriority(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

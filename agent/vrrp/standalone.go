@@ -26,6 +26,7 @@ func Standalone(h Host, n Network) Config {
 		Scripts:        noResults{},
 		Services:       noResults{},
 		LastResort:     func(string) bool { return false },
+		HasStopped:     func(string) bool { return false },
 		FailsInRestart: func(string) bool { return false },
 		Fence:          func(spec.VRRPInstance) string { return "" },
 		MayFence:       func(spec.VRRPInstance) bool { return false },

@@ -36,11 +36,27 @@ func (e *Engine) trackResults(inst *instance) []TrackResult {
 func (e *Engine) scriptResult(inst *instance, name string) TrackResult {
 	passing, known := e.script(name)
 
-	return newTrackResult(inst.spec.TrackScripts[name], passing, known, trackReasons{
+	track := inst.spec.TrackScripts[name]
+	if track.ReplacesFault && e.servesNothing(inst.spec) {
+		track.Weight = 0
+	}
+
+	return newTrackResult(track, passing, known, trackReasons{
 		passes:  fmt.Sprintf("check script %q passes", name),
 		fails:   fmt.Sprintf("check script %q fails", name),
 		unknown: fmt.Sprintf("check script %q has not run yet", name),
 	})
+}
+
+// servesNothing reports whether every script with a derived weight finds its service stopped. That weight allows for a wrong check,
+// or for another port that still works.
+func (e *Engine) servesNothing(v spec.VRRPInstance) bool {
+	for name, t := range v.TrackScripts {
+		if t.ReplacesFault && !e.HasStopped(name) {
+			return false
+		}
+	}
+	return true
 }
 
 func (e *Engine) interfaceResult(inst *instance, name string) TrackResult {
