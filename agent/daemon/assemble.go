@@ -254,7 +254,7 @@ func (a *assembler) assembleKernelSettings() {
 	settings.DerivedSyncChanged = s.Waker(system.SyncDaemonsChanged)
 	settings.Survey = func() recommended.Survey { return recommended.SurveyOf(s.Running()) }
 	settings.InterfaceSysctls, settings.Translates = s.InterfaceSysctls, s.Translates
-	settings.MayShareIPVS = s.Balancer.MayShareTable
+	settings.MayShareIPVS, settings.HasKubeProxy = s.Balancer.MayShareTable, s.HasKubeProxy
 	settings.Passed = s.Waker(system.SettingsPassed)
 	s.Settings = ipvssettings.New(settings)
 

@@ -1,6 +1,7 @@
 package ipvssettings
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -38,8 +39,9 @@ func (s settings) isDerived(f field) bool {
 
 // deriveSysctls returns the IPVS sysctls to set beside the configured ones, and the account of them for the status.
 //
-// Beside another program's services, it also removes them from restorable. That program may have set the same value since.
-func (r *Reconciler) deriveSysctls(survey recommended.Survey, configured, restorable, actual numbers) (numbers, []spec.DerivedSysctl) {
+// Beside another program's services, it also removes from restorable what that program may have set since.
+func (r *Reconciler) deriveSysctls(ctx context.Context, survey recommended.Survey, configured, restorable, actual numbers,
+) (numbers, []spec.DerivedSysctl) {
 	derived := numbers{}
 	var explained []spec.DerivedSysctl
 
@@ -61,8 +63,12 @@ func (r *Reconciler) deriveSysctls(survey recommended.Survey, configured, restor
 		case !present:
 			s.LeftOut = "the agent cannot read it"
 		case !isForFence && r.MayShareIPVS():
-			delete(restorable, f)
-			if current != s.Value {
+			// kube-proxy sets the same values, but only when it starts.
+			restores := hasChanged && current == s.Value && r.SharesIPVS(ctx) && !r.HasKubeProxy()
+			if !restores {
+				delete(restorable, f)
+			}
+			if restores || current != s.Value {
 				s.LeftOut = "another program has IPVS services"
 			}
 		case f == sysctlConnReuseMode && original != defaultConnReuseMode && original != s.Value:

@@ -1,6 +1,7 @@
 package ipvssettings
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -24,7 +25,9 @@ func TestDerivedSysctls(t *testing.T) {
 	t.Parallel()
 	const on, off = `"recommended":true`, `"recommended":false`
 	const fenced = on + `,"on_failure":"remove","drain_timeout":"0s"`
-	share := func(b *bench) { b.MayShareIPVS = func() bool { return true } }
+	doubt := func(b *bench) { b.MayShareIPVS = func() bool { return true } }
+	share := func(b *bench) { doubt(b); b.SharesIPVS = func(context.Context) bool { return true } }
+	kubeProxy := func(b *bench) { share(b); b.HasKubeProxy = func() bool { return true } }
 
 	for name, tt := range map[string]struct {
 		story func(*bench)
@@ -40,7 +43,9 @@ func TestDerivedSysctls(t *testing.T) {
 		"the host's conn_reuse_mode":   {func(b *bench) { b.setSysctl(recommended.ConnReuseMode, 0); b.serve(on) }, "1 1 0 1"},
 		"beside another program":       {func(b *bench) { share(b); b.serve(on) }, "0 0 1 3"},
 		"a fence beside one":           {func(b *bench) { share(b); b.serve(fenced) }, "1 0 1 2"},
-		"another program starts later": {func(b *bench) { b.serve(on); share(b); b.setSysctl(recommended.ConnReuseMode, 0) }, "1 1 0 1"},
+		"another program starts later": {func(b *bench) { b.serve(on); share(b) }, "0 0 1 3"},
+		"the table is not read yet":    {func(b *bench) { b.serve(on); doubt(b) }, "1 1 2 0"},
+		"kube-proxy starts later":      {func(b *bench) { b.serve(on); kubeProxy(b); b.setSysctl(recommended.ConnReuseMode, 0) }, "1 1 0 1"},
 		"read-only":                    {func(b *bench) { b.Machine = readOnlyMachine{b.machine}; b.serve(on) }, "0 0 1 3"},
 	} {
 		t.Run(name, func(t *testing.T) {

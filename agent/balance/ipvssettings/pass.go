@@ -101,7 +101,7 @@ func (r *Reconciler) converge(
 	configured := requested(v)
 	maps.Copy(configured, implied(v, needed, actual.numbers))
 	restorable := r.restorable(ctx, originals, actual.numbers, configured)
-	derived, explained := r.deriveSysctls(needed.survey, configured, restorable, actual.numbers)
+	derived, explained := r.deriveSysctls(ctx, needed.survey, configured, restorable, actual.numbers)
 	maps.Copy(configured, derived)
 
 	desired := desiredSettings(v, originals, restorable, role, configured, actual)

@@ -58,6 +58,8 @@ type Config struct {
 	Translates       func() bool
 	// MayShareIPVS is a SharesIPVS that does not block, and is true in doubt.
 	MayShareIPVS func() bool
+	// HasKubeProxy reports whether kube-proxy runs in IPVS mode.
+	HasKubeProxy func() bool
 	// Passed is called after each pass, and must not block.
 	Passed func()
 	Ledger Ledger
@@ -91,6 +93,7 @@ func Standalone(kernel IPVS, machine Machine, roles Roles, ledger Ledger, log *s
 		InterfaceSysctls: func() []spec.DerivedSysctl { return nil },
 		Translates:       func() bool { return false },
 		MayShareIPVS:     func() bool { return false },
+		HasKubeProxy:     func() bool { return false },
 		Passed:           func() {},
 	}
 }

@@ -50,9 +50,6 @@ func (r *Reporter) Measure(ctx context.Context) (spec.Status, iter.Seq2[string, 
 	}
 }
 
-// kubeProxyInterface exists where kube-proxy runs in IPVS mode, which puts its node ports on every address of the host.
-const kubeProxyInterface = "kube-ipvs0"
-
 // director returns the status without virtual servers.
 func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table spec.IPVSStatus, drift []spec.Drift) spec.Status {
 	stored := r.Store.Desired()
@@ -89,8 +86,8 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 	interfaces, err := r.Host.Interfaces() // /v1/status logs the error
 	status.Addresses = stored.OwnAddresses(interfaces)
 
-	// These programs have their reasons for services on the same addresses.
-	_, hasKubeProxy := interfaces[kubeProxyInterface]
+	// These programs have their reasons for services on the same addresses. kube-proxy puts its node ports on all of them.
+	_, hasKubeProxy := interfaces[system.KubeProxyInterface]
 	if hasKubeProxy || r.Host.Keepalived.MayManage(table.UnmanagedServices) {
 		status.IPVS.UnmanagedServices = nil
 	}

@@ -11,6 +11,16 @@ import (
 
 // This file has what package recommended needs to know about this director.
 
+// KubeProxyInterface exists where kube-proxy runs in IPVS mode.
+const KubeProxyInterface = "kube-ipvs0"
+
+// HasKubeProxy implements ipvssettings.Config.HasKubeProxy.
+func (s *System) HasKubeProxy() bool {
+	interfaces, _ := s.Host.Interfaces() // the status logs the error
+	_, has := interfaces[KubeProxyInterface]
+	return has
+}
+
 // Facts returns the present facts. It does not block.
 func (s *System) Facts(d spec.Desired) recommended.Facts {
 	facts := recommended.Facts{HasPartners: len(s.Partners.Known()) > 0, CanDrain: s.Host.Detours != nil}

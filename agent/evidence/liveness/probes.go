@@ -38,7 +38,6 @@ func (w *Watch) probe(ctx context.Context, t target, onlyPings bool, lateErrors 
 	if r.outcomes[k] != passed {
 		r.outcomes[onOwnAddress] = w.knock(ctx, server, own)
 		r.reasons[onOwnAddress] = ownReason(own, r.outcomes[onOwnAddress])
-		r.mayBeFiltered = own.Port != 0 && r.outcomes[onOwnAddress] == silent
 	}
 
 	// A server that fails on both addresses has not merely lost the VIP.
@@ -49,6 +48,9 @@ func (w *Watch) probe(ctx context.Context, t target, onlyPings bool, lateErrors 
 	if t.probes.UDPPort != 0 {
 		r.outcomes[byDatagram], r.reasons[byDatagram] = w.sendDatagram(ctx, netip.AddrPortFrom(server, t.probes.UDPPort), lateErrors)
 	}
+
+	r.onlyPinged = own.Port == 0
+	r.mayBeFiltered = r.outcomes[onOwnAddress] == silent && !onlyPings
 	return r
 }
 

@@ -1,6 +1,7 @@
 package liveness
 
 import (
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
@@ -49,8 +50,8 @@ const (
 type round struct {
 	outcomes [kinds]outcome
 	reasons  [kinds]string
-	// mayBeFiltered means that all SYNs went unanswered, as behind a new firewall.
-	mayBeFiltered bool
+	// mayBeFiltered means that all SYNs or pings went unanswered, as behind a new firewall. onlyPinged means that there was no SYN.
+	mayBeFiltered, onlyPinged bool
 }
 
 func (r round) fails(k kind) bool { return r.outcomes[k] != skipped && r.outcomes[k] != passed }
@@ -156,8 +157,19 @@ func (s *server) reviewReturn(r round, now time.Time) {
 	passes := r.outcomes[s.by] == passed || s.by == onOwnAddress && r.outcomes[onVIP] == passed
 	mayBeBlind := !s.proven[s.by] || r.mayBeFiltered
 
-	if passes || mayBeBlind && now.After(s.retry) {
-		s.out, s.failures, s.served = "", 0, 0
+	// ARP takes longer to fail than a round waits, so only some rounds show that a server is switched off.
+	if slices.Contains(r.outcomes[:], unreachable) {
+		s.retry = now.Add(retryAfter)
+	}
+
+	if !passes && (!mayBeBlind || !now.After(s.retry)) {
+		return
+	}
+	s.out, s.failures, s.served = "", 0, 0
+
+	// No handshake can vouch for a UDP server. One that was switched off would have been reported as unreachable by now.
+	if !passes && r.onlyPinged {
+		s.proven[onVIP], s.proven[onOwnAddress] = false, false
 	}
 }
 

@@ -131,6 +131,8 @@ func TestWatch(t *testing.T) {
 		"and forgets it once it works": {"", []string{"|5s|", "dead|8s|" + silence, "|3s|", "restart", "dead|1m|"}},
 		"UDP stops":                    {udp, []string{"|5s|", "closed|8s|" + refusal, "|3s|"}},
 		"UDP is switched off":          {udp, []string{"|5s|", "dead|8s|no response to ping"}},
+		"and stays off":                {udp, []string{"|5s|", "dead|8s|no response to ping", "off|20m|no response to ping", "dead|1m|no response to ping"}},
+		"UDP behind a new firewall":    {udp, []string{"|5s|", "noping|4m|no response to ping", "noping|2m|", "noping|7m|", "noping closed|8s|" + refusal}},
 		"UDP binds only the VIP":       {udp, []string{"onlyvip|1m|"}},
 		"a fence":                      {`"on_failure":"remove","drain_timeout":"0s"`, []string{"|5s|", "dead|1m|"}},
 		"not recommended":              {`"recommended":false`, []string{"|5s|", "dead|1m|"}},
