@@ -121,6 +121,8 @@ func TestService(t *testing.T) {
 		"a script":        {web(nat, `"health_check":{"script":{"name":"it"}}`), "; nodest template"},
 		"a role":          {web(nat, `"health_check":{"redis":{"role":"primary"}}`), "; nodest template"},
 		"a quorum":        {web(nat, `"quorum":{"weight":2}`), "; nodest template"},
+		"a tracker":       {st.With(web(nat), st.Instance("vi", 100, `"track_virtual_servers":{"web":{}}`)), "; nodest template"},
+		"a weighted one":  {st.With(web(nat), st.Instance("vi", 100, `"track_virtual_servers":{"web":{"weight":-60}}`)), "open; nodest template"},
 		"a hook":          {web(nat, `"notify":{"page":{"command":["/bin/page"]}}`), "; nodest template"},
 		"a fence":         {web(`"on_failure":"remove"`, `"drain_timeout":"0s"`, `"scheduler":"mh"`), "; nodest template reuse"},
 		"remove":          {web(nat, `"on_failure":"remove"`), "open; template"},

@@ -19,6 +19,14 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 	}
 
+	// A director that fails open only drops its priority, which moves a VIP less surely than the fault that a tracker asks for.
+	causesFault := map[string]bool{}
+	for _, v := range d.VRRPInstances {
+		for name, tracker := range v.TrackVirtualServers {
+			causesFault[name] = causesFault[name] || tracker.Weight == 0
+		}
+	}
+
 	all := map[string]*spec.DerivedService{}
 	for name, v := range d.VirtualServers {
 		if !v.Recommended {
@@ -26,14 +34,15 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 
 		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
-		if derived := deriveService(&v, mayBeAnycast, facts); len(derived.Reasons) > 0 {
+		if derived := deriveService(&v, mayBeAnycast || causesFault[name], facts); len(derived.Reasons) > 0 {
 			all[name] = &derived
 		}
 	}
 	return all
 }
 
-func deriveService(v *spec.VirtualServer, mayBeAnycast bool, facts Facts) spec.DerivedService {
+// deriveService takes withdrawsVIP for a service whose failure is meant to take its VIP off the director.
+func deriveService(v *spec.VirtualServer, withdrawsVIP bool, facts Facts) spec.DerivedService {
 	derived := spec.DerivedService{Reasons: spec.Reasons{}}
 
 	probes := ProbesOf(v, netip.AddrPort{}, spec.RealServer{})
@@ -47,7 +56,7 @@ func deriveService(v *spec.VirtualServer, mayBeAnycast bool, facts Facts) spec.D
 	}
 
 	// With these, the operator has decided what happens when the servers fail.
-	hasPlan := v.FailOpen != nil || v.SorryServer != nil || len(v.Notify) > 0 || v.Quorum != spec.DefaultQuorum() || mayBeAnycast
+	hasPlan := v.FailOpen != nil || v.SorryServer != nil || len(v.Notify) > 0 || v.Quorum != spec.DefaultQuorum() || withdrawsVIP
 	if !hasPlan && (v.HealthCheck == nil || MayFailOpen(v, spec.RealServer{})) && !v.Fences(spec.RealServer{}) {
 		derived.FailOpen = true
 		derived.Reasons["/fail_open"] = "a health page that moves or is slow on all servers would stop the service"
