@@ -32,7 +32,9 @@ func wantCost(t *testing.T, w workspace, want string, arguments ...string) strin
 	return plan
 }
 
-func TestPlanReportsHowManyConnectionsItDrains(t *testing.T) {
+const drainsInUse = "This Plan Removes Servers in Use From Their Resources"
+
+func TestPlanReportsThatItDrainsServersInUse(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	for _, form := range []string{"for_each", "group"} {
@@ -44,11 +46,11 @@ func TestPlanReportsHowManyConnectionsItDrains(t *testing.T) {
 				d.setConnections(map[string]uint64{"192.0.2.21:80": 100, "192.0.2.22:80": 240, "192.0.2.23:80": 1})
 			}
 			wantCost(t, w, "")
-			wantCost(t, w, "This Plan Removes 3 Servers With 341 Connections From Their Resources", "-destroy")
+			wantCost(t, w, drainsInUse, "-destroy")
 			less := is
 			less.servers = []int{23}
 			w.write(t, "resource.tf", less.hcl())
-			wantCost(t, w, "This Plan Removes 2 Servers With 340 Connections From Their Resources")
+			wantCost(t, w, drainsInUse)
 			is.suffix, is.service = 1, "www" // which takes nothing out of service
 			w.write(t, "resource.tf", is.hcl())
 			wantCost(t, w, "")
@@ -62,19 +64,18 @@ func TestPlanReportsHowManyConnectionsItDrains(t *testing.T) {
 	}
 }
 
-func TestPlanAccountsForEveryServerThatItDrains(t *testing.T) {
+func TestPlanWarnsOnceOfAllServersThatItDrains(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
 	directors, w := startServing(t, layout{service: "web", form: "for_each", servers: []int{21, 22, 23}})
 	directors["d2"].setConnections(nil)
 	directors["d1"].setConnections(map[string]uint64{"192.0.2.21:80": 1, "192.0.2.22:80": 1, "192.0.2.23:80": 0})
 	w.write(t, "resource.tf", layout{service: "web", form: "for_each", servers: []int{23}}.hcl())
-	wantCost(t, w, "This Plan Removes Server web/192.0.2.21:80 With 1 Connection From Its Resource"+
-		"; This Plan Removes Server web/192.0.2.22:80 With 1 Connection From Its Resource", "-parallelism=1")
+	wantCost(t, w, drainsInUse, "-parallelism=1")
 
-	// An idle server counts, and a group under a new name takes over only its own servers.
+	// A group under a new name takes over only its own servers.
 	w.write(t, "resource.tf", layout{service: "www", form: "group", servers: []int{21}}.hcl())
-	wantCost(t, w, "This Plan Removes 2 Servers With 1 Connection From Their Resources")
+	wantCost(t, w, drainsInUse)
 
 	w.write(t, "resource.tf", replaceOnce(t, twoServers().hcl(), "192.0.2.100", "192.0.2.101"))
 	wantCost(t, w, "Virtual Server web Breaks Its Open Connections")

@@ -181,7 +181,7 @@ func TestPlanDistinguishesADrainFromARelabel(t *testing.T) {
 	t.Parallel()
 	is := layout{service: "web", form: "for_each", servers: []int{21}}
 	w := activePair(t, is.hcl())
-	const drains = "This Plan Removes Server web/192.0.2.21:80 With 3 Connections From Its Resource"
+	const drains = "This Plan Removes Servers in Use From Their Resources"
 
 	wantTitles(t, w, is.hcl(), "plan -destroy", drains)
 	wantTitles(t, w, layout{service: "web", form: "for_each"}.hcl(), "plan", "A Resource Gives Up the Last Server of Virtual Server web; "+drains)

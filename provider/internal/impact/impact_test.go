@@ -106,6 +106,9 @@ func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) s
 			t.Errorf("%q has no condition: %s", d.Summary(), d.Detail())
 		}
 		what, _, _ := strings.Cut(strings.TrimPrefix(d.Summary(), "This Plan Removes "), " From ")
+		if servers, isDrain := strings.CutPrefix(d.Detail(), "They include "); isDrain {
+			what, _, _ = strings.Cut(servers, ". Unless")
+		}
 		summaries = append(summaries, what)
 	}
 	return strings.Join(summaries, "; ")
@@ -155,51 +158,39 @@ func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	})
 }
 
-func TestPlanCountsEachDrainedConnectionOnce(t *testing.T) {
+func TestPlanWarnsOnceOfServersInUse(t *testing.T) {
 	type test struct {
-		service            string
-		bothActive, synced bool
-		derived            *spec.DerivedSyncState
-		gap                time.Duration
-		plan               changes
-		want               string
+		service string
+		// closed leaves the servers only inactive connections.
+		closed bool
+		gap    time.Duration
+		plan   changes
+		want   string
 	}
-	const recommended = `"recommended":true`
-	receiving := &spec.DerivedSyncState{Offered: true, Partners: []string{"other"}}
+	const first, pair = "web/10.0.0.1:80", "web/10.0.0.1:80 and web/10.0.0.2:80"
 	clusterstub.Run(t, map[string]test{
-		"derived sync": {service: recommended, bothActive: true, derived: receiving, plan: changes{destroy(one)},
-			want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"derived sync of another service": {bothActive: true, derived: receiving, plan: changes{destroy(one)},
-			want: "Server web/10.0.0.1:80 With 2 Connections"},
-		"derived sync is unavailable": {service: recommended, bothActive: true, derived: &spec.DerivedSyncState{}, plan: changes{destroy(one)},
-			want: "Server web/10.0.0.1:80 With 2 Connections"},
-
-		"pair":                 {plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"two active":           {bothActive: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 2 Connections"},
-		"two active with sync": {bothActive: true, synced: true, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"UDP flows":            {service: `"protocol":"udp"`, plan: changes{destroy(one)}, want: "Server web/10.0.0.1:80 With 11 Connections"},
-		"no connections":       {plan: changes{destroy(weights{3: 1})}},
-		"taken over":           {plan: changes{destroy(one), create(one)}},
-		"unknown update":       {plan: changes{servers(groupChange{before: both, after: weights{}, unknown: true})}},
-		"one warning for all":  {plan: changes{destroy(one), destroy(two)}, want: "2 Servers With 2 Connections"},
-		"group shrinks":        {plan: changes{servers(groupChange{before: both, after: two})}, want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"slow director":        {plan: changes{destroy(one), slowly(create(one))}},
-		"unknown heir": {plan: changes{destroy(one), servers(groupChange{after: weights{}, unknown: true})},
-			want: "Server web/10.0.0.1:80 With 1 Connection"},
-		"late heir": {gap: time.Minute, plan: changes{destroy(both), create(one), create(weights{3: 1})},
-			want: "2 Servers With 2 Connections"},
-		"slow plan": {gap: time.Minute, plan: changes{destroy(one), destroy(weights{2: 1, 3: 1})},
-			want: "Server web/10.0.0.1:80 With 1 Connection; 2 More Servers (3 in Total) With 1 Connection"},
+		"one server":          {plan: changes{destroy(one)}, want: first},
+		"closed connections":  {closed: true, plan: changes{destroy(one)}},
+		"on additional ports": {service: `"additional_ports":["443"]`, closed: true, plan: changes{destroy(one)}},
+		"UDP flows":           {service: `"protocol":"udp"`, closed: true, plan: changes{destroy(one)}, want: first},
+		"no connections":      {plan: changes{destroy(weights{3: 1})}},
+		"taken over":          {plan: changes{destroy(one), create(one)}},
+		"unknown update":      {plan: changes{servers(groupChange{before: both, after: weights{}, unknown: true})}},
+		"one warning for all": {plan: changes{destroy(one), destroy(two)}, want: pair},
+		"group shrinks":       {plan: changes{servers(groupChange{before: both, after: two})}, want: first},
+		"slow director":       {plan: changes{destroy(one), slowly(create(one))}},
+		"unknown heir":        {plan: changes{destroy(one), servers(groupChange{after: weights{}, unknown: true})}, want: first},
+		"late heir":           {gap: time.Minute, plan: changes{destroy(both), create(one), create(weights{3: 1})}, want: pair},
+		"slow plan":           {gap: time.Minute, plan: changes{destroy(one), destroy(weights{2: 1, 3: 1})}, want: first},
 	}, func(t *testing.T, c test) {
 		d := st.State(st.Web(c.service), st.Server(3))
-		cluster, directors := clusterstub.New(t, st.Snapshot(d, "vi"), st.Snapshot(d, st.Flags(map[string]bool{"vi": c.bothActive})))
+		cluster, directors := clusterstub.New(t, st.Snapshot(d, "vi"), st.Snapshot(d))
 		web, busy := st.Status(d, st.Alive), spec.RealServerStatus{ActiveConnections: 1, InactiveConnections: 10}
+		if c.closed {
+			busy.ActiveConnections = 0
+		}
 		web.RealServers["10.0.0.1:80"], web.RealServers["10.0.0.2:80"] = busy, busy
 		status := spec.Status{Version: "test", VirtualServers: map[string]spec.VirtualServerStatus{"web": web}}
-		status.DerivedSync = c.derived
-		if c.synced {
-			status.IPVSSettings.Backup = &spec.SyncDaemon{}
-		}
 		for _, director := range directors {
 			clusterstub.Respond(t, director, "status", status)
 		}

@@ -26,9 +26,10 @@ type Plan struct {
 	mu       longlock.Mutex
 	pools    map[poolID]*pool
 	statuses map[string]*spec.Status
-	// drained and emptied are the servers and services that were reported.
-	drained, emptied map[string]bool
-	refreshed        bool
+	// emptied has the services that were reported.
+	emptied        map[string]bool
+	warnedOfDrains bool
+	refreshed      bool
 	// explainedRecommended is set once the plan has said what recommended turns on.
 	explainedRecommended bool
 	// losses are those that were not reported yet.
@@ -55,7 +56,6 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		state:    state,
 		pools:    map[poolID]*pool{},
 		statuses: map[string]*spec.Status{},
-		drained:  map[string]bool{},
 		emptied:  map[string]bool{},
 		targets:  map[spec.Subject]*target{},
 		cutovers: map[poolID]*cutover{},
@@ -115,5 +115,5 @@ func (p *Plan) collect(ctx context.Context) diag.Diagnostics {
 }
 
 func (p *Plan) hasNews() bool {
-	return total(p.newDrains()) > 0 || len(p.newlyEmpty()) > 0 || p.hasLosses()
+	return len(p.newDrains()) > 0 || len(p.newlyEmpty()) > 0 || p.hasLosses()
 }

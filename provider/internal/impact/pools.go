@@ -22,8 +22,8 @@ type poolID struct{ director, service string }
 type pool struct {
 	snapshot *spec.Snapshot
 	name     string
-	// released has the connections of the servers that a resource gives up. Another resource may plan them again.
-	released map[string]uint64
+	// released has the servers that a resource gives up, and whether they are in use. Another resource may plan them again.
+	released map[string]bool
 	// weights has the planned servers.
 	weights map[string]int
 	// maintenance is true for a planned drain, and false for a planned end of one.
@@ -47,7 +47,7 @@ func (p *Plan) pool(director string, s *spec.Snapshot, service string) *pool {
 		p.pools[id] = &pool{
 			snapshot:    s,
 			name:        id.service,
-			released:    map[string]uint64{},
+			released:    map[string]bool{},
 			weights:     map[string]int{},
 			maintenance: map[string]bool{},
 		}
@@ -116,8 +116,8 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 		for address, server := range before.Spec.Servers {
 			weight, planned := from.weights[address]
 			if !planned {
-				from.released[address] = p.connections(ctx, director, from, address)
-				due = due || from.released[address] > 0
+				from.released[address] = p.isInUse(ctx, director, from, address)
+				due = due || from.released[address]
 			}
 
 			losesAllWeight := server.Weight > 0 && weight == 0
