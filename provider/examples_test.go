@@ -159,6 +159,7 @@ func appliedExamples() []string {
 		"data-sources/lvs_virtual_server",
 		"data-sources/lvs_ipvs_table", "data-sources/lvs_unmanaged_objects",
 		"guides/hooks", "guides/ipvs", "guides/health-checks", "guides/scripts", "guides/vrrp",
+		"guides/canary", "guides/dual-stack",
 		"guides/limits", "guides/safe-changes", "guides/anycast", "guides/discovery", "guides/source-nat", "guides/local-services", "guides/allowed-clients",
 	}
 }

@@ -160,7 +160,9 @@ func shippedConfigurations(t *testing.T, all workspace) []string {
 		}
 	}
 	for _, module := range modules(t) {
-		add("readme-"+module, strings.ReplaceAll(copied(t, module), `"./modules/`, `"../modules/`))
+		configuration, services := copied(t, module)
+		add("readme-"+module, strings.ReplaceAll(configuration, `"./modules/`, `"../modules/`))
+		all.write(t, filepath.Join("readme-"+module, "services.yaml"), services)
 	}
 
 	converted, err := filepath.Glob("../agent/keepalived/testdata/*.tf")

@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/hashicorp/terraform-plugin-framework/resource"
+
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ipvs"
 )
 
 const modulesDir = "../examples/modules"
@@ -219,6 +222,8 @@ func TestModulesRejectUnknownKeysAtEveryLevel(t *testing.T) {
 		{"dns", []string{`question = { name = "example.com", oops_5 = "A" }`}},
 		{"services", []string{`services = { a = { ` + service + `, oops_5 = 1 }, b = { ` + service + `, oops_6 = 1 } }`}},
 		{"services", []string{`services = { a = { ` + service + `, ` + failOpen + `, ` + clients + ` } }`}},
+		{"services", []string{`services = { a = { ` + service + `, health_check = { dns = { name = "a", oops_5 = 1 } } } }`}},
+		{"services", []string{`services = { a = { port = 80, ` + servers + ` } }`}},
 		{"database-writer", []string{`writer_check = { oops_5 = 1 }`}},
 		{"gateway", []string{`networks = { inside = { ` + network + `, oops_5 = 1 } }`}},
 		{"cloud-init", []string{`directors = { d1 = { oops_5 = 1 } }`, `ca = { cert_pem = "a", private_key_pem = "b", oops_6 = 1 }`}},
@@ -242,6 +247,20 @@ func TestModulesRejectUnknownKeysAtEveryLevel(t *testing.T) {
 					}
 				}
 			})
+		}
+	}
+}
+
+func TestServicesModulePassesEveryAttributeOfAVirtualServer(t *testing.T) {
+	t.Parallel()
+	var described resource.SchemaResponse
+	ipvs.NewVirtualServerResource().Schema(t.Context(), resource.SchemaRequest{}, &described)
+
+	text := moduleText(t, "services", "main.tf")
+	for name, a := range described.Schema.Attributes {
+		isPassed := regexp.MustCompile(`(?m)^  ` + name + ` += .*each\.`).MatchString(text)
+		if !isPassed && (a.IsOptional() || a.IsRequired()) {
+			t.Errorf("an entry cannot set %s", name)
 		}
 	}
 }

@@ -79,8 +79,10 @@ func copyModules(t *testing.T, dir string) {
 	}
 }
 
-// copied returns the example of a module's README.
-func copied(t *testing.T, module string) string {
+var servicesFile = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```$")
+
+// copied returns the example of a module's README, and the YAML file that it reads, if any.
+func copied(t *testing.T, module string) (configuration, services string) {
 	t.Helper()
 	readme, err := os.ReadFile(filepath.Join("../examples/modules", module, "README.md"))
 	if err != nil {
@@ -90,7 +92,17 @@ func copied(t *testing.T, module string) string {
 	if match == nil || !strings.Contains(string(match[1]), `source = "./modules/`+module+`"`) {
 		t.Fatalf("the README of %s has no example that takes the module from ./modules", module)
 	}
-	return string(match[1])
+	if file := servicesFile.FindSubmatch(readme); file != nil {
+		services = string(file[1])
+	}
+	return string(match[1]), services
+}
+
+func (w workspace) pasteExample(t *testing.T, module, dir string) {
+	t.Helper()
+	configuration, services := copied(t, module)
+	w.write(t, filepath.Join(dir, "main.tf"), configuration)
+	w.write(t, filepath.Join(dir, "services.yaml"), services)
 }
 
 func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
@@ -102,7 +114,7 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 		var calls strings.Builder
 		for _, name := range modules(t) {
 			copyModules(t, filepath.Join(w.dir, name))
-			w.write(t, filepath.Join(name, "main.tf"), copied(t, name))
+			w.pasteExample(t, name, name)
 			fmt.Fprintf(&calls, "module %q {\n  source = \"./%s\"\n}\n", name, name)
 		}
 		w.write(t, "main.tf", calls.String())
@@ -111,13 +123,13 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 	})
 	for _, name := range modules(t) {
 		t.Run(name, func(t *testing.T) {
-			if name != "ha-service" {
+			if name != "ha-service" && name != "services" {
 				testmark.Full(t, "TestModulesPassTheirOwnTests", "TestExamplesOfModulesWorkByCopyAndPaste/all")
 			}
 			t.Parallel()
 			w := newWorkspace(t, provider, "", providerBlock(newDirectors(t, "d1", "d2"), "ca_cert_file = null", "token_file = null"))
 			copyModules(t, w.dir)
-			w.write(t, "main.tf", copied(t, name))
+			w.pasteExample(t, name, "")
 			w.must(t, "get")
 			w.must(t, "apply", "-auto-approve")
 			output := w.must(t, "plan", "-detailed-exitcode")

@@ -1,6 +1,9 @@
 output "services" {
   description = "Address and port of each service, by name."
-  value       = { for name, service in lvs_virtual_server.this : name => "${service.address}:${service.port}" }
+  value = {
+    for name, service in lvs_virtual_server.this : name => format(strcontains(service.address, ":") ? "[%s]:%d" : "%s:%d", service.address, service.port)
+    if local.services[name].firewall_mark == null
+  }
 }
 
 output "status" {

@@ -1,7 +1,12 @@
 # Nested inputs have the type "any", because Terraform silently drops a misspelled key when it converts to an object type.
 
 locals {
-  service_keys = ["address", "check_interval", "clients", "fail_open", "http_path", "persistence", "port", "protocol", "scheduler", "servers"]
+  nested_keys = ["clients", "fail_open", "health_check", "notify", "persistence", "quorum", "sorry_server", "source_nat", "timeouts", "tunnel"]
+  service_keys = sort(concat(local.nested_keys, [
+    "additional_ports", "address", "check_interval", "directors", "drain_timeout", "family", "firewall_mark", "follow", "forwarding_method",
+    "http_path", "initial_state", "meant", "on_failure", "one_packet", "port", "protocol", "recommended", "scheduler", "scheduler_flags",
+    "servers", "slow_start",
+  ]))
 }
 
 variable "name" {
@@ -15,7 +20,7 @@ variable "virtual_router_id" {
 }
 
 variable "virtual_addresses" {
-  description = "IPv4 VIPs of the services, with the prefix length of their subnet, such as [\"192.0.2.100/24\"]."
+  description = "VIPs of the services, with the prefix length of their subnet, such as [\"192.0.2.100/24\", \"2001:db8::100/64\"]. Without an IPv4 one, the first must be link-local."
   type        = list(string)
 }
 
@@ -31,7 +36,7 @@ variable "track_service_weight" {
 }
 
 variable "services" {
-  description = "Services by name. Only port and servers (each as address:port) are required. The other keys are `address` (the first VIP), `protocol` (`tcp`), `scheduler` (`wrr`), `persistence` (a timeout), `http_path`, `check_interval` (`2s`), and `fail_open` and `clients` as in `lvs_virtual_server`."
+  description = "Services by name. Each has `servers`, and any attribute of `lvs_virtual_server` except `name`. `servers` is a list of address:port, or a map with the settings of `servers` in `lvs_real_server_group`. `address` defaults to the first VIP. `persistence` may be only a timeout, and `http_path` and `check_interval` (`2s`) adjust the default `health_check`."
   type        = any
 
   validation {
@@ -45,8 +50,13 @@ variable "services" {
   }
 
   validation {
-    condition     = alltrue([for service in values(var.services) : length(setsubtract(["port", "servers"], keys(service))) == 0])
-    error_message = "Each entry of services requires port and servers."
+    condition     = alltrue([for service in values(var.services) : contains(keys(service), "servers") && length(setintersection(["port", "firewall_mark"], keys(service))) > 0])
+    error_message = "Each entry of services requires servers, and port or firewall_mark."
+  }
+
+  validation {
+    condition     = alltrue([for service in values(var.services) : !contains(keys(service), "health_check") || length(setintersection(["http_path", "check_interval"], keys(service))) == 0])
+    error_message = "An entry of services with health_check cannot have http_path or check_interval: use health_check.http.path and health_check.interval."
   }
 }
 

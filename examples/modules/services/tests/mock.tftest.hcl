@@ -109,3 +109,42 @@ run "without_tracking" {
     error_message = "A weight of 0 must disable service tracking."
   }
 }
+
+run "any_attribute" {
+  command = plan
+
+  variables {
+    virtual_addresses = ["192.0.2.100/24", "2001:db8::100/64"]
+    services = {
+      web    = { port = 80, additional_ports = [443], persistence = "10m", servers = { "192.0.2.21:0" = { weight = 19 }, "192.0.2.22:0" = null } }
+      web6   = { port = 80, address = "2001:db8::100", persistence = { timeout = "1m", prefix_length = 64 }, servers = ["[2001:db8::21]:80"] }
+      dns    = { port = 53, protocol = "udp", health_check = { dns = { name = "example.com" } }, servers = ["192.0.2.23:53"] }
+      marked = { firewall_mark = 7, family = "ipv4", health_check = { ping = {} }, servers = ["192.0.2.24:0"] }
+    }
+  }
+
+  assert {
+    condition     = output.services == { web = "192.0.2.100:80", web6 = "[2001:db8::100]:80", dns = "192.0.2.100:53" }
+    error_message = "Unexpected service addresses: ${jsonencode(output.services)}."
+  }
+
+  assert {
+    condition     = lvs_vrrp_instance.this.excluded_addresses[0].address == "2001:db8::100/64" && length(lvs_vrrp_instance.this.virtual_addresses) == 1
+    error_message = "The IPv6 VIP must move with the IPv4 one."
+  }
+
+  assert {
+    condition     = [for server in lvs_real_server_group.this["web"].servers : server.weight] == [19, 1]
+    error_message = "The servers must have their weights."
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["web"].health_check.tcp.port == 80 && lvs_virtual_server.this["dns"].health_check.ping == null
+    error_message = "Several ports need a check with a port, and health_check must replace the default."
+  }
+
+  assert {
+    condition     = lvs_virtual_server.this["web"].persistence.timeout == "10m" && lvs_virtual_server.this["web6"].persistence.prefix_length == 64
+    error_message = "persistence must accept both forms."
+  }
+}
