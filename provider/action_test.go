@@ -227,6 +227,17 @@ func TestDrainActionWaitsUntilConnectionsHaveClosed(t *testing.T) {
 	}
 }
 
+func TestDrainActionFailsWhilePersistentClientsArrive(t *testing.T) {
+	t.Parallel()
+	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 0})
+	directors["d2"].reportServers(func(_ string, v *spec.RealServerStatus) { v.ReturningClients = 2 })
+
+	server := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "wait": "300ms"}
+	if progress, output := newRPC(t, directors).invoke("lvs_drain", server); !strings.Contains(output, "still arrive from 2 persistent clients") {
+		t.Errorf("it said %q and %q", progress, output)
+	}
+}
+
 // servingDirectors have a service with these servers and their connections.
 func servingDirectors(t *testing.T, connections map[string]uint64) map[string]*testDirector {
 	t.Helper()

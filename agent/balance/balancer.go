@@ -77,6 +77,10 @@ type Config struct {
 	// EndsConnections reports whether the kernel immediately expires the connections of a removed server
 	// (net.ipv4.vs.expire_nodest_conn).
 	EndsConnections func() bool
+	// ExpiresTemplates reports whether persistent clients leave a server with weight 0 (net.ipv4.vs.expire_quiescent_template).
+	ExpiresTemplates func() bool
+	// Flows counts the UDP flows of a real server in the connection table, if that is small enough to read.
+	Flows func(spec.ServerKey) (n uint64, known bool)
 	// PrepareReset is called before the kernel removes fenced servers and expires their connections, and reset afterward.
 	PrepareReset func(removals []ipvs.Op) (reset func())
 
@@ -107,6 +111,8 @@ type Balancer struct {
 	modules  func() (ipvs.Modules, error)
 
 	expiresConnections func() bool
+	expiresTemplates   func() bool
+	flows              flowCounter
 	prepareReset       func([]ipvs.Op) func()
 	expiring           func(remove func())
 	barred             func(name string) string
@@ -177,6 +183,8 @@ func New(c Config) *Balancer {
 		modules:  c.Modules,
 
 		expiresConnections: c.EndsConnections,
+		expiresTemplates:   c.ExpiresTemplates,
+		flows:              c.Flows,
 		prepareReset:       c.PrepareReset,
 		expiring:           c.Expiring,
 		barred:             c.Barred,

@@ -75,7 +75,7 @@ func (s states) nextDrains(desired spec.Desired, health func(spec.ServerKey) spe
 			// The count means nothing before the weight is 0, because new connections could still arrive.
 			connections := r.stats[KeyOf(v)].Destinations[key.Address].Connections
 			lingered := connections.Inactive == 0 || r.at.Sub(drain.quiesced) >= drainLinger
-			drain.ended = connectionsLeft(v, connections) == 0 && lingered
+			drain.ended = r.flows.left(v, key, connections) == 0 && lingered
 		}
 
 		next.Put(key, drain)
@@ -90,14 +90,24 @@ func deadline(d spec.Drain, now time.Time) time.Time {
 	return now.Add(min(d.Deadline().Sub(now), d.Timeout.Std()))
 }
 
-// connectionsLeft returns how many connections a drain waits for. The kernel counts all connections over UDP as inactive,
-// and does not report which protocols a firewall mark covers.
-func connectionsLeft(v spec.VirtualServer, c ipvs.Connections) uint64 {
-	left := uint64(c.Active)
-	if v.Protocol == spec.UDP || v.FirewallMark != 0 {
-		left += uint64(c.Inactive)
+// flowCounter is Config.Flows.
+type flowCounter func(spec.ServerKey) (n uint64, known bool)
+
+// left returns how many connections a drain waits for. The kernel counts UDP flows as inactive, together with closed TCP
+// connections, and a firewall mark may cover both.
+func (flows flowCounter) left(v spec.VirtualServer, key spec.ServerKey, c ipvs.Connections) uint64 {
+	active, inactive := uint64(c.Active), uint64(c.Inactive)
+	if v.FirewallMark != 0 && inactive > 0 {
+		if n, known := flows(key); known {
+			inactive = min(inactive, n)
+		}
+		return active + inactive
 	}
-	return left
+
+	if v.Protocol == spec.UDP {
+		return active + inactive
+	}
+	return active
 }
 
 // drainingServices returns the services with real servers that are being removed.
@@ -131,7 +141,7 @@ func (b *Balancer) drainEnded(desired spec.Desired) bool {
 		return false
 	}
 
-	now := reading{table: b.observed.table, stats: b.observed.stats, at: time.Now()}
+	now := reading{table: b.observed.table, stats: b.observed.stats, at: time.Now(), flows: b.flows}
 	for key, drain := range before.nextDrains(desired, b.health, now).All() {
 		if was, _ := before.drains.Get(key); drain.ended && !was.ended {
 			return true

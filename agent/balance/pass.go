@@ -274,7 +274,7 @@ func (b *Balancer) readTable(ctx context.Context, last ipvs.Table) (ipvs.Table, 
 func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	now := time.Now()
 	desired = b.withScriptWeights(desired, last.table)
-	states := last.states.next(desired, b.health, reading{table: last.table, stats: last.stats, at: now, derived: b.derived})
+	states := last.states.next(desired, b.health, reading{table: last.table, stats: last.stats, at: now, derived: b.derived, flows: b.flows})
 	states.markFull(desired, b.full)
 
 	table := Compute(desired, states)

@@ -19,16 +19,18 @@ func Standalone(k Kernel, checks Checks, ledger Ledger, log *slog.Logger) Config
 		Drains:    unstoredDrains{},
 		Observer:  unobserved{},
 
-		Weights:         func(spec.ServerKey) (int, bool) { return 0, false },
-		Full:            func(spec.ServerKey) bool { return false },
-		Refuted:         func(spec.ServerKey) bool { return false },
-		Unresponsive:    func(string) map[netip.AddrPort]string { return nil },
-		Barred:          func(string) string { return "" },
-		Modules:         func() (ipvs.Modules, error) { return nil, nil },
-		EndsConnections: func() bool { return false },
-		PrepareReset:    func([]ipvs.Op) func() { return func() {} },
-		Expiring:        func(remove func()) { remove() },
-		Publish:         func(...spec.Event) {},
+		Weights:          func(spec.ServerKey) (int, bool) { return 0, false },
+		Full:             func(spec.ServerKey) bool { return false },
+		Refuted:          func(spec.ServerKey) bool { return false },
+		Unresponsive:     func(string) map[netip.AddrPort]string { return nil },
+		Barred:           func(string) string { return "" },
+		Modules:          func() (ipvs.Modules, error) { return nil, nil },
+		EndsConnections:  func() bool { return false },
+		ExpiresTemplates: func() bool { return false },
+		Flows:            func(spec.ServerKey) (uint64, bool) { return 0, false },
+		PrepareReset:     func([]ipvs.Op) func() { return func() {} },
+		Expiring:         func(remove func()) { remove() },
+		Publish:          func(...spec.Event) {},
 	}
 }
 

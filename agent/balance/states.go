@@ -62,6 +62,7 @@ type reading struct {
 	stats   ipvs.Stats
 	at      time.Time
 	derived derivedEvidence
+	flows   flowCounter
 }
 
 // next returns the states for the current check results. A new server without a result takes its state from the kernel's

@@ -266,7 +266,11 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 				server = statusOf(address, *d.Server)
 			}
 			server.Drain = d.State()
-			server.ConnectionsLeft = connectionsLeft(v, seen.stats[KeyOf(v)].Destinations[address].Connections)
+			key := spec.ServerKey{VirtualServer: name, Address: address}
+			server.ConnectionsLeft = b.flows.left(v, key, seen.stats[KeyOf(v)].Destinations[address].Connections)
+			if !d.Removes() && server.PersistentConnections > 0 && !b.expiresTemplates() {
+				server.ReturningClients = server.PersistentConnections
+			}
 			service.RealServers[address.String()] = server
 		}
 

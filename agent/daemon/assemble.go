@@ -23,6 +23,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/hook"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntrack"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/event"
@@ -167,6 +168,9 @@ func (a *assembler) assembleBalancing() {
 		PrepareReset:    h.PrepareReset,
 		Expiring:        s.Expiring,
 		Barred:          func(name string) string { return s.Rules.Unfiltered(name) },
+
+		ExpiresTemplates: func() bool { return s.Settings.ExpiresTemplates() },
+		Flows:            func(key spec.ServerKey) (uint64, bool) { return conntable.Flows(a.connectionTable(), s.Running(), key) },
 
 		Observer: s.Learner,
 		Checks:   s.Checker,

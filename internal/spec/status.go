@@ -349,6 +349,7 @@ type RealServerStatus struct {
 	// Check is omitted for a server that is not checked.
 	Check                 *CheckFacts `json:"check,omitzero" doc:"results of its health check"`
 	ConnectionsLeft       uint64      `json:"connections_left,omitzero" doc:"connections that a drain waits for: the active ones, or all for UDP"`
+	ReturningClients      uint64      `json:"returning_clients,omitzero" doc:"persistent clients that still open connections to a server in maintenance, because expire_quiescent_template is off"`
 	ActiveConnections     uint64      `json:"active_connections"`
 	InactiveConnections   uint64      `json:"inactive_connections"`
 	PersistentConnections uint64      `json:"persistent_connections" doc:"clients that persistence keeps with the server"`

@@ -40,8 +40,7 @@ func writeCredential(dir string) (c client.Config, err error) {
 
 	c.Token, c.TokenSource = readToken(dir), filepath.Join(dir, "token")
 	if c.Token == "" {
-		return c, fmt.Errorf("the other directors require a credential: set LVS_TOKEN, or put a token in %s, readable only by root",
-			c.TokenSource)
+		return c, errors.New("the other directors require a credential: set LVS_TOKEN")
 	}
 	return c, nil
 }

@@ -3,6 +3,7 @@ package actions
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -19,11 +20,11 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client/maintenance"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/wait"
 )
 
 type drainAction struct{ clusterAction }
@@ -61,8 +62,9 @@ func (*drainAction) Schema(_ context.Context, _ action.SchemaRequest, resp *acti
 				"server to service. Defaults to `false`."},
 			"wait": schema.StringAttribute{CustomType: timetypes.GoDurationType{}, Optional: true,
 				MarkdownDescription: "How long to wait for the server's connections to close, such as `2m`. Remaining " +
-					"connections cause a warning. With `undo`, how long to wait for the server to pass a new health check; if it " +
-					"does not, the drain still ends, but the action fails. Defaults to `0s`."},
+					"connections cause a warning, and persistent clients that still arrive an error. With `undo`, how long to " +
+					"wait for the server to pass a new health check; if it does not, the drain still ends, but the action fails. " +
+					"Defaults to `0s`."},
 			"min_remaining": schema.Int64Attribute{Optional: true,
 				MarkdownDescription: "Minimum number of other real servers of the virtual server that must be healthy " +
 					"and accepting connections on each director. With fewer, the action fails immediately and changes " +
@@ -134,10 +136,9 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 	}
 
 	directors, _ := a.cluster.Find(names)
-	server := m.key().String()
 	limit := attribute.DurationOr(m.Wait, 0, 0).Std()
 	if m.Undo.ValueBool() {
-		a.report(resp, endDrain(ctx, directors, server, limit))
+		a.report(resp, endDrain(ctx, directors, m.key(), limit))
 		return
 	}
 
@@ -149,7 +150,7 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 
 	if limit > 0 && !resp.Diagnostics.HasError() {
 		drained := slices.DeleteFunc(directors, func(d *cluster.Director) bool { return done[d.Name].Err != nil })
-		a.awaitConnections(ctx, resp, drained, server, limit)
+		a.awaitConnections(ctx, resp, drained, m.key(), limit)
 	}
 }
 
@@ -178,15 +179,15 @@ func (a *drainAction) startDrain(
 }
 
 // endDrain returns a server to service, after it has had up to limit to pass a health check. It returns a message for each director.
-func endDrain(ctx context.Context, directors []*cluster.Director, server string, limit time.Duration) cluster.Outcomes[string] {
+func endDrain(ctx context.Context, directors []*cluster.Director, server spec.ServerKey, limit time.Duration) cluster.Outcomes[string] {
 	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
 		var unhealthy error
 		if limit > 0 {
-			unhealthy = awaitHealthy(ctx, d, server, limit)
+			unhealthy = awaitHealthy(ctx, serverOn(d, server), limit)
 		}
 
 		// The drain ends either way: Terraform does not repeat the action, and the check keeps a failing server out.
-		err := d.Client.EndDrain(ctx, server)
+		err := d.Client.EndDrain(ctx, server.String())
 		return fmt.Sprintf("%s returned %s to service", d.Name, server), cmp.Or(err, unhealthy)
 	})
 }
@@ -199,94 +200,30 @@ func (a *drainAction) report(resp *action.InvokeResponse, done cluster.Outcomes[
 	a.addErrors(&resp.Diagnostics, done.Errs(), len(done.Values()))
 }
 
+func serverOn(d *cluster.Director, key spec.ServerKey) maintenance.Server {
+	return maintenance.Server{Director: d.Name, Client: d.Client, Key: key}
+}
+
 // enoughRemain reports whether enough other servers take connections on each director, and adds an error if not.
 func (a *drainAction) enoughRemain(ctx context.Context, diags *diag.Diagnostics, directors []*cluster.Director, leaving spec.ServerKey,
 	least int,
 ) bool {
-	if least == 0 {
-		return true
-	}
-
-	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (int, error) {
-		group, err := d.Client.RealServerGroups().Get(ctx, leaving.VirtualServer)
-		if err != nil {
-			return 0, err
+	seen := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (*maintenance.TooFewError, error) {
+		err := serverOn(d, leaving).CheckRemaining(ctx, least)
+		if tooFew, is := errors.AsType[*maintenance.TooFewError](err); is {
+			return tooFew, nil
 		}
-		return othersInService(group.Spec, group.Status, leaving.Address.String()), nil
+		return nil, err
 	})
 	a.addErrors(diags, seen.Errs(), len(seen.Values()))
 
 	for _, name := range slices.Sorted(maps.Keys(seen.Values())) {
-		if remain := seen.Values()[name]; remain < least {
-			diags.AddAttributeError(path.Root("min_remaining"), "Unable to "+a.verb, fmt.Sprintf("%s was not drained: "+
-				"only %s would accept connections on %s, and min_remaining is %d. Try again when more "+
-				"servers are in service.\n\nIf this apply updates several hosts, repeating it will not help: Terraform "+
-				"starts all drains of a resource before it updates any instance. Apply with -target for one host at a "+
-				"time, starting with the drained one, or chain the hosts as the maintenance guide shows.", leaving,
-				spec.Count(remain, "other server"), name, least))
+		if tooFew := seen[name].Value; tooFew != nil {
+			diags.AddAttributeError(path.Root("min_remaining"), "Unable to "+a.verb, fmt.Sprintf("%s, and min_remaining is %d. "+
+				"Try again when more servers are in service.\n\nIf this apply updates several hosts, repeating it will not help: "+
+				"Terraform starts all drains of a resource before it updates any instance. Apply with -target for one host at a "+
+				"time, starting with the drained one, or chain the hosts as the maintenance guide shows.", tooFew, least))
 		}
 	}
 	return !diags.HasError()
-}
-
-// othersInService counts the servers of a group that take new connections, other than the one that is leaving.
-func othersInService(group spec.RealServerGroup, status spec.RealServerGroupStatus, leaving string) (n int) {
-	for address, server := range status.RealServers {
-		weight := group.Servers[address].Weight
-		if group.Discovery != nil {
-			// Discovered servers are not in the group's spec, so only their weight in the kernel is known.
-			weight = server.Weight
-		}
-
-		available := server.Healthy && server.Drain == nil
-		idleBackup := server.Backup && server.Weight == 0
-		hasWeight := weight > 0 && !idleBackup
-		if address != leaving && available && hasWeight {
-			n++
-		}
-	}
-	return n
-}
-
-// awaitConnections waits until a server has no connections left, and periodically reports their number.
-func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeResponse, directors []*cluster.Director, server string,
-	limit time.Duration,
-) {
-	const (
-		connectionPoll   = 500 * time.Millisecond
-		progressInterval = 10 * time.Second
-	)
-	closing := wait.For{
-		What:      "the connections of " + server + " to close",
-		Directors: cluster.Names(directors), Limit: limit, Poll: connectionPoll,
-	}
-
-	var most uint64
-	lastReport := time.Now()
-	err := closing.Until(ctx, func() (bool, error) {
-		left := cluster.InParallel(context.WithoutCancel(ctx), directors, func(ctx context.Context, d *cluster.Director) (uint64, error) {
-			object, err := d.Client.RealServers().Get(ctx, server)
-			if err != nil {
-				return 0, err
-			}
-			return max(object.Status.ConnectionsLeft, object.Status.ActiveConnections), nil
-		})
-		a.addErrors(&resp.Diagnostics, left.Errs(), len(left.Values()))
-
-		// With connection sync, every director counts the same connections.
-		most = slices.Max(append(slices.Collect(maps.Values(left.Values())), 0))
-		if most > 0 && time.Since(lastReport) >= progressInterval {
-			lastReport = time.Now()
-			resp.SendProgress(action.InvokeProgressEvent{Message: fmt.Sprintf("%s has %s left", server, spec.Count(most, "connection"))})
-		}
-		return most == 0 || resp.Diagnostics.HasError(), nil
-	})
-
-	switch {
-	case err != nil:
-		resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %s (%s). Open connections "+
-			"break if the server stops.", server, spec.Count(most, "connection"), err))
-	case !resp.Diagnostics.HasError():
-		resp.SendProgress(action.InvokeProgressEvent{Message: server + " has no connections left"})
-	}
 }

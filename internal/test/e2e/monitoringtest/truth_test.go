@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -89,11 +88,8 @@ func (p *managedPair) apply(t *testing.T) {
 
 // command runs lvs-agent on a director.
 func (p *managedPair) command(t *testing.T, d *director.Director, arguments ...string) (text string, ok bool) {
-	argv := slices.Concat([]string{lab.Program("lvs-agent")}, arguments, []string{"--config", filepath.Join(p.Agent.Dir, d.Host.Name(), "agent.hcl")})
-	cmd := d.Host.Command(context.WithoutCancel(t.Context()), argv...)
-	cmd.Env = append(os.Environ(), "LVS_TOKEN="+p.Agent.Token)
-	output, err := cmd.CombinedOutput()
-	return string(output), err == nil
+	output, err := d.Command(context.WithoutCancel(t.Context()), arguments...)
+	return output, err == nil
 }
 
 // awaitVerdict returns the first line of status --cluster once it has the text.

@@ -3,6 +3,8 @@ package director
 import (
 	"context"
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 )
 
@@ -13,6 +15,14 @@ func (d *Director) CheckStatus(ctx context.Context) error {
 		return fmt.Errorf("%w\n%s", err, output)
 	}
 	return nil
+}
+
+// Command runs lvs-agent on the director, as an operator with the site's token.
+func (d *Director) Command(ctx context.Context, arguments ...string) (output string, _ error) {
+	cmd := d.Host.Command(ctx, slices.Concat([]string{d.agent.Binary}, arguments, []string{"--config", d.configFile()})...)
+	cmd.Env = append(os.Environ(), "LVS_TOKEN="+d.agent.Token)
+	text, err := cmd.CombinedOutput()
+	return string(text), err
 }
 
 // CheckPlan fails unless a plan has neither changes nor warnings.

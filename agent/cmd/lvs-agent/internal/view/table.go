@@ -244,6 +244,8 @@ func serverState(r spec.RealServerStatus, now time.Time) string {
 			r.ConnectionsLeft,
 			max(0, r.Drain.Deadline.Sub(now)).Round(time.Second),
 		)
+	case r.ReturningClients > 0:
+		return fmt.Sprintf("%s, in maintenance, %d left, %s", state, r.ConnectionsLeft, spec.Count(r.ReturningClients, "persistent client"))
 	}
 	return fmt.Sprintf("%s, in maintenance, %d left", state, r.ConnectionsLeft)
 }

@@ -1,4 +1,4 @@
-package actions
+package maintenance
 
 import (
 	"net/netip"
@@ -31,7 +31,7 @@ func TestMinRemainingCountsListedAndDiscoveredServers(t *testing.T) {
 		}
 
 		group, _ := spec.RealServerGroupKind.Find(desired, "web")
-		if got := othersInService(group, status, leaving); got != 1 {
+		if got := othersInService(group, status, func(a netip.AddrPort) bool { return a.String() == leaving }); got != 1 {
 			t.Errorf("%s: %d other servers are in service, want 1", name, got)
 		}
 	}
