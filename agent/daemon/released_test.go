@@ -2,13 +2,13 @@ package daemon
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"net"
 	"os"
 	"strconv"
 	"testing"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"

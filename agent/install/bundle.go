@@ -3,6 +3,7 @@ package install
 import (
 	"context"
 	"crypto/x509"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,8 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/newfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/pemfile"

@@ -3,15 +3,14 @@ package sandbox
 import (
 	"context"
 	"crypto/rand"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // ErrNoSystemd is why Grant.HostEnvironment has no effect in a container, or under another service manager.

@@ -2,14 +2,13 @@ package spec
 
 import (
 	"encoding/hex"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // AuthHMAC authenticates adverts with a trailer that is compatible with auth_hmac of keepalived 2.4.2 and later.

@@ -1,6 +1,8 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"net/netip"
 	"path"
@@ -9,9 +11,6 @@ import (
 	"strings"
 	"time"
 	"unicode"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // CheckScript is a test on the director: a program that runs without a shell and passes with exit status 0, processes

@@ -1,10 +1,9 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
 	"fmt"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // FieldError is one error in a request: its location, and a sentence with the problem and the fix. It never repeats a whole

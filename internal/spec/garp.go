@@ -1,10 +1,9 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // GARP specifies how often an active director announces its VIPs, by gratuitous ARP or, for IPv6, unsolicited neighbor

@@ -1,13 +1,12 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"math"
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // HealthCheck is how the real servers of a service are checked. Every kind that is named must pass.

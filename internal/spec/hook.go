@@ -3,6 +3,8 @@ package spec
 import (
 	"cmp"
 	"encoding/base64"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"maps"
 	"net/url"
@@ -10,9 +12,6 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Hook is a program on the director, or a webhook endpoint, that receives the events of a VRRP instance, or of a virtual

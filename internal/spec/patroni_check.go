@@ -1,13 +1,12 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"net/netip"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // PatroniCheck lets the Patroni that manages a PostgreSQL server decide whether it is the primary. It has no address, because

@@ -1,11 +1,10 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"net/netip"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // EngineSIP is the persistence engine that uses a SIP message's Call-ID.

@@ -2,11 +2,10 @@ package spec
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"net/netip"
 	"slices"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Quorum is the sum of the weights of healthy real servers that a service needs to be up. The service comes up at

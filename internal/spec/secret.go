@@ -1,11 +1,10 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"io"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Secret is text that the API accepts and never returns. It is hidden when it is printed, logged or encoded. Only

@@ -1,10 +1,9 @@
 package spec
 
 import (
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // SecretHeaders are HTTP headers that together are one Secret. Their names are secret too, because the Terraform state has no

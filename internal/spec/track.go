@@ -1,8 +1,8 @@
 package spec
 
 import (
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 )
 
 // Track specifies how a tracked object changes the priority of an instance.

@@ -2,15 +2,14 @@ package spec
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"fmt"
 	"maps"
 	"net/netip"
 	"regexp"
 	"slices"
 	"time"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // VRRPInstance is one virtual router (RFC 9568) as one director takes part in it: the same virtual

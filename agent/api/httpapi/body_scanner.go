@@ -2,14 +2,13 @@ package httpapi
 
 import (
 	"cmp"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"

@@ -1,13 +1,12 @@
 package httpapi
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi/apitest"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"

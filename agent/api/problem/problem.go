@@ -3,10 +3,9 @@
 package problem
 
 import (
+	"encoding/json/v2"
 	"net/http"
 	"strings"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

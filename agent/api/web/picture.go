@@ -1,10 +1,9 @@
 package web
 
 import (
+	"encoding/json/jsontext"
 	"fmt"
 	"time"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

@@ -2,13 +2,12 @@ package discovery
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
 	"net/netip"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

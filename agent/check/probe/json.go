@@ -2,14 +2,13 @@ package probe
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // checkJSON reports a missing or wrong value. Expected values are by JSON pointer (RFC 6901). Strings are compared without

@@ -2,6 +2,7 @@ package probe
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -9,8 +10,6 @@ import (
 	"net/netip"
 	"strings"
 	"syscall"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

@@ -2,13 +2,12 @@ package admit
 
 import (
 	"context"
+	"encoding/json/jsontext"
 	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"

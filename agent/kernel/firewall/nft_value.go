@@ -2,12 +2,11 @@ package firewall
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"fmt"
 	"iter"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 )
 
 // node is a value in the output of nft --json, where most positions can hold a scalar, a list or an object.

@@ -60,7 +60,7 @@ $(TOOLS)/promtool $(TOOLS)/prometheus:
 	  ln -sf monitoring/usr/bin/$(@F) '$@'; fi
 
 # The linter reads the standard library only up to the Go series that compiled it, so each series needs its own binary.
-LINTER_VERSION := 2.15.0
+LINTER_VERSION := 2.16.0
 LINTER          = golangci-lint-$(LINTER_VERSION)-$(basename $(firstword $(shell GOTOOLCHAIN='$(GOTOOLCHAIN)' $(GO) env GOVERSION)))
 .PHONY: $(TOOLS)/golangci-lint
 $(TOOLS)/golangci-lint:

@@ -2,13 +2,12 @@
 package drift
 
 import (
+	"encoding/json/jsontext"
 	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
-
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )

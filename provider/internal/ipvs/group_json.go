@@ -3,11 +3,11 @@ package ipvs
 import (
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"math/big"
 	"strconv"
 	"strings"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 	"github.com/hashicorp/terraform-plugin-go/tftypes"

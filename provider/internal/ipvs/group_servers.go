@@ -2,10 +2,10 @@ package ipvs
 
 import (
 	"context"
+	"encoding/json/jsontext"
 	"errors"
 	"maps"
 
-	"github.com/go-json-experiment/json/jsontext"
 	"github.com/hashicorp/terraform-plugin-framework/attr"
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"

@@ -3,6 +3,7 @@ package apitest
 
 import (
 	"bytes"
+	"encoding/json/v2"
 	"fmt"
 	"mime"
 	"net/http"
@@ -13,7 +14,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/go-json-experiment/json"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 )
 

@@ -51,8 +51,8 @@ func TestMakeReplacesOnlyAVulnerableToolchain(t *testing.T) {
 	u.run(t, "INSTALLED=go1.26.8"+show, "downloading "+replaced)
 
 	for installed, want := range map[string]string{
-		"go1.25.20": replaced, "go1.26.8": replaced, "go1.27rc1": replaced, "go1.27.2": replaced,
-		"go1.26.10": kept, "go1.26.11 (Red Hat 1.26.11-1)": kept, "go1.27.3": kept, "go1.27.10": kept, "go1.28.0": kept,
+		"go1.26.8": replaced, "go1.26.10": replaced, "go1.27rc1": replaced, "go1.27.2": replaced,
+		"go1.27.3": kept, "go1.27.4 (Red Hat 1.27.4-1)": kept, "go1.27.10": kept, "go1.28.0": kept,
 	} {
 		if got := u.run(t, "INSTALLED='"+installed+"'"+show); got != want {
 			t.Errorf("with %s, GOTOOLCHAIN is %q, want %s", installed, got, want)

@@ -10,10 +10,10 @@ import (
 const smallProject = `
 mkdir -p origin/{agent,provider,internal/{tools,version}}; cd origin
 cp "$CHECKOUT"/{GNUmakefile,LICENSE,.gitignore,.gitattributes} .; cp -r "$CHECKOUT"/internal/tools/{make,mirror-provider,release,select-go,source-version} internal/tools/
-printf 'go1.26.10\ngo1.27.3\n' >internal/version/patched-go
+printf 'go1.27.3\n' >internal/version/patched-go
 echo 0.4.0 >internal/tools/next-version
 touch go.sum agent/file provider/file
-printf 'module example\ngo 1.26\n' >go.mod
+printf 'module example\ngo 1.27\n' >go.mod
 echo 'package main; var version string; func main() { println(version) }' >main.go
 git init -q; git commit -qm empty --allow-empty; git add .; git commit -qm source
 `

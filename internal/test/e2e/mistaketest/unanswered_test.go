@@ -1,14 +1,13 @@
 package mistaketest
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/netip"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

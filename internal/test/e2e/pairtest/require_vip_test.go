@@ -1,14 +1,13 @@
 package pairtest
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"

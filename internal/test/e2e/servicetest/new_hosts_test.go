@@ -3,6 +3,7 @@ package servicetest
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/json/v2"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,8 +15,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"

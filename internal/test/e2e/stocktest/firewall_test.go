@@ -1,13 +1,12 @@
 package stocktest
 
 import (
+	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"net/netip"
 	"strings"
 	"testing"
-
-	"github.com/go-json-experiment/json"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"

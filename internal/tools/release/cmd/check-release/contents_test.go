@@ -27,8 +27,8 @@ func licensesOf(program []byte) []byte {
 func TestVulnerableToolchainsAreRejected(t *testing.T) {
 	t.Parallel()
 	for toolchain, patched := range map[string]bool{
-		"go1.25.20": false, "go1.26.8": false, "go1.27rc1": false, "go1.27.2": false, "devel": false,
-		"go1.26.10": true, "go1.27.3": true, "go1.27.10": true, "go1.28.0": true,
+		"go1.26.8": false, "go1.26.10": false, "go1.27rc1": false, "go1.27.2": false, "devel": false,
+		"go1.27.3": true, "go1.27.10": true, "go1.28.0": true,
 	} {
 		r := &release{goUpgrade: version.GoUpgrade}
 		r.checkToolchain("a.zip", &debug.BuildInfo{GoVersion: toolchain})
