@@ -18,7 +18,8 @@ const dryRunParameter = "dry_run"
 // operation does not declare, an empty value, and all values but the first.
 func rejectIgnoredDryRun(ctx huma.Context, next func(huma.Context)) {
 	r, w := humago.Unwrap(ctx)
-	if isGetOrHead(r) || !slices.ContainsFunc(r.URL.Query()[dryRunParameter], isNotFalse) {
+	values := r.URL.Query()[dryRunParameter]
+	if isGetOrHead(r) || !slices.ContainsFunc(values, isNotFalse) {
 		next(ctx)
 		return
 	}
@@ -27,7 +28,7 @@ func rejectIgnoredDryRun(ctx huma.Context, next func(huma.Context)) {
 	case !declaresDryRun(ctx.Operation()):
 		problem.Write(w, http.StatusBadRequest,
 			fmt.Sprintf("%s %s has no dry run, so nothing was changed: omit dry_run to apply the request", r.Method, ctx.Operation().Path))
-	case parsed == "" || !isNotFalse(parsed):
+	case slices.Contains(values, "") || !isNotFalse(parsed):
 		problem.Write(w, http.StatusBadRequest, "dry_run is empty or has conflicting values: write dry_run=true or dry_run=false")
 	default:
 		next(ctx)
