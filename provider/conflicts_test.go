@@ -33,6 +33,8 @@ resource "lvs_vrrp_instance" %[1]q {
 			ExpectError: errorWith("192.0.2.100 belongs to VRRP instance")},
 		resource.TestStep{Config: block + a + instance("b", 51, "eth1", "192.0.2.101/24")},
 		resource.TestStep{Config: block + a + b},
+		resource.TestStep{Config: block + instance("a", 52, "eth0", "192.0.2.100/24") + instance("b", 51, "eth0", "192.0.2.101/24"),
+			PlanOnly: true, ExpectError: errorWith("this plan swaps router IDs")},
 	)
 }
 

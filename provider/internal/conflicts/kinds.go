@@ -73,6 +73,7 @@ var VRRPInstance = Rules[spec.VRRPInstance]{
 		tracked := slices.Sorted(maps.Keys(o.Spec("").TrackVirtualServers))
 		return append(instanceConflicts(p, o), o.refersTo(p, "/track_virtual_servers", spec.KindVirtualServer, tracked...)...)
 	},
+	afterAdd: checkRouterIDSwap,
 	onRemove: removeInstance,
 	warn:     plannedHookWarnings,
 }

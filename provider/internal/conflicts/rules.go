@@ -18,6 +18,7 @@ import (
 
 // Plan checks objects against the planned state, and adds them to it.
 type Plan struct {
+	cluster   *cluster.Cluster
 	state     *plan.State
 	transfers *ownership.Transfers
 	// The state's lock guards the index.
@@ -46,8 +47,9 @@ func (p *Plan) with(use func(view)) {
 }
 
 // NewPlan returns a Plan. transfers distinguishes a moved object from a deleted one.
-func NewPlan(state *plan.State, transfers *ownership.Transfers) *Plan {
+func NewPlan(c *cluster.Cluster, state *plan.State, transfers *ownership.Transfers) *Plan {
 	return &Plan{
+		cluster:   c,
 		state:     state,
 		transfers: transfers,
 		index: index{

@@ -69,7 +69,7 @@ func TestConflictIsFoundInEitherOrder(t *testing.T) {
 			t.Parallel()
 			for i, order := range [][2]planStep{{test.a, test.b}, {test.b, test.a}} {
 				state := &plan.State{}
-				p := NewPlan(state, ownership.NewTransfers(&cluster.Cluster{}, state))
+				p := NewPlan(&cluster.Cluster{}, state, ownership.NewTransfers(&cluster.Cluster{}, state))
 				if errs := order[0](p); len(errs) > 0 {
 					t.Fatalf("order %d: the first object is rejected: %v", i, errs)
 				}

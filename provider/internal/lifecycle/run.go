@@ -53,7 +53,7 @@ func NewRun(c *cluster.Cluster, pause time.Duration) *Run {
 		cluster:   c,
 		state:     state,
 		transfers: transfers,
-		conflicts: conflicts.NewPlan(state, transfers),
+		conflicts: conflicts.NewPlan(c, state, transfers),
 		edits:     edits.Plan{State: state},
 		impact:    impact.NewPlan(c, state),
 		missed:    missed.NewLog(c),
