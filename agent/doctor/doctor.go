@@ -78,6 +78,7 @@ func Causes() []Cause {
 		notServed(),
 		servingAdvice(),
 		localClients(),
+		vipExposes(sockdiag.Listening),
 		drainUnsupported(),
 		resetUnsupported(sockdiag.Close),
 		binaryUnlocked(),

@@ -129,7 +129,7 @@ func (c *connection) send(kind segment) (string, error) {
 		return "", dropped(h.director.name + " does not reach the clients' router")
 	case !h.IsLocal(vip) && anycastVIPs.Contains(vip) && kind == syn:
 		return "", fmt.Errorf("%s lacks %s: %w", h.director.name, vip, syscall.ENETUNREACH)
-	case !h.IsLocal(vip), h.links.drops(vip):
+	case !h.IsLocal(vip), h.links.drops(c.key.Protocol, c.key.Virtual):
 		return "", dropped(h.director.name + " does not accept " + vip.String())
 	case kind == syn && h.director.has(edit.VIPBlocked):
 		return "", dropped(h.director.name + " blocks " + vip.String())

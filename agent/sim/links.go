@@ -26,6 +26,8 @@ type links struct {
 	// virtual has the interfaces of virtual_mac, by name.
 	virtual          map[string]spec.VirtualLink
 	anycast, dropped []netip.Addr
+	// admitted is the last argument of AdmitServices.
+	admitted spec.Desired
 }
 
 func (h *host) Links(ledger link.Ledger) (agenthost.Links, error) {
@@ -80,10 +82,15 @@ func (l *links) holds(vip netip.Addr) bool {
 	return false
 }
 
-func (l *links) drops(vip netip.Addr) bool {
+func (l *links) drops(protocol spec.Protocol, to netip.AddrPort) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Contains(l.dropped, vip)
+	if !slices.Contains(l.dropped, to.Addr()) {
+		return false
+	}
+
+	_, isBalanced := l.admitted.IndexServices().Find(protocol, to)
+	return !isBalanced
 }
 
 // Carrier replaces link.Memory's failures, with which an interface would also reject addresses.
@@ -142,6 +149,13 @@ func (l *links) DropPacketsTo(addresses []netip.Addr) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.dropped = slices.Clone(addresses)
+	return nil
+}
+
+func (l *links) AdmitServices(d spec.Desired) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.admitted = d
 	return nil
 }
 

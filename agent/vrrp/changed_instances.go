@@ -25,7 +25,7 @@ func (e *Engine) updateChanged(changed []string, before []spec.VRRPInstance) {
 	}
 
 	// The prepared input and the packet filter are always computed for all instances.
-	affectsAll := e.preparing || slices.ContainsFunc(specs, dropsPackets)
+	affectsAll := e.preparing || slices.ContainsFunc(specs, func(v spec.VRRPInstance) bool { return v.DropsPacketsToVIPs() })
 	if affectsAll {
 		e.updateInstances()
 		return

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
-	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -166,7 +165,7 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 		}
 
 		in := e.inputFor(inst, f)
-		if e.filterErr != nil && in.fault == "" && dropsPackets(inst.spec) {
+		if e.filterErr != nil && in.fault == "" && inst.spec.DropsPacketsToVIPs() {
 			in.fault = e.filterErr.Error()
 		}
 		if in.hold == "" {
@@ -243,7 +242,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	in.unchecked = firstUnchecked(results)
 
 	hasRouting := len(in.routes) > 0 || len(in.rules) > 0
-	in.plain = !hasRouting && in.virtualLink == "" && !dropsPackets(inst.spec)
+	in.plain = !hasRouting && in.virtualLink == "" && !inst.spec.DropsPacketsToVIPs()
 
 	// An instance on a broken interface keeps its virtual port, to send priority 0 through it.
 	if f.err != nil {
@@ -347,17 +346,11 @@ func (e *Engine) addressesFailed(r *virtualRouter, err error) {
 	e.Trigger()
 }
 
-// dropsPackets reports whether the host drops packets to the instance's addresses (Accept_Mode, RFC 9568 §6.1). An owner
-// always accepts them.
-func dropsPackets(v spec.VRRPInstance) bool {
-	return !v.AcceptMode && v.Priority != packet.PriorityOwner
-}
-
 // dropPackets applies accept_mode = false, whatever the state of the instances.
 func (e *Engine) dropPackets() error {
 	var addresses []netip.Addr
 	for _, name := range slices.Sorted(maps.Keys(e.instances)) {
-		if inst := e.instances[name]; dropsPackets(inst.spec) {
+		if inst := e.instances[name]; inst.spec.DropsPacketsToVIPs() {
 			addresses = append(addresses, addrs(prefixesOf(inst.vips))...)
 		}
 	}

@@ -53,10 +53,8 @@ func TestFitVRRPInstance(t *testing.T) {
 			v.VirtualRouterID = 52
 			v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.101/24"), netip.MustParsePrefix("192.0.2.100/32")}
 		}, Fit{Conflicts: one("/virtual_addresses/1", `192.0.2.100 belongs to VRRP instance "web": an address can be in only one instance`)}},
-		"a service on an address that packets are refused for": {"web", func(v *VRRPInstance) { v.AcceptMode = false },
-			Fit{Conflicts: one("/accept_mode", `virtual server "web" is at 192.0.2.100 and would receive no connections: keep accept_mode true, which virtual servers require`)}},
-		"the owner takes them in any case": {"web", func(v *VRRPInstance) { v.AcceptMode, v.Priority = false, OwnerPriority }, Fit{}},
-		"tracked script":                   {"web", func(v *VRRPInstance) { v.TrackScripts = map[string]Track{"gateway": {}} }, Fit{}},
+		"a service on an address without accept_mode": {"web", func(v *VRRPInstance) { v.AcceptMode = false }, Fit{}},
+		"tracked script": {"web", func(v *VRRPInstance) { v.TrackScripts = map[string]Track{"gateway": {}} }, Fit{}},
 		"tracked scripts that are missing": {"web", func(v *VRRPInstance) {
 			v.TrackScripts = map[string]Track{"gateway": {}, "b": {}, "a": {}}
 		}, Fit{Unresolved: FieldErrors{
@@ -145,14 +143,13 @@ func TestFitVRRPInstance_SyncGroupMayChangeItsCase(t *testing.T) {
 	}
 }
 
-func TestFitVirtualServer_RejectsAnAddressWithoutAcceptMode(t *testing.T) {
+func TestFitVirtualServer_AllowsAnAddressWithoutAcceptMode(t *testing.T) {
 	t.Parallel()
 	d := cluster()
 	v := d.VRRPInstances["web"]
 	v.AcceptMode = false
 	d.VRRPInstances["web"] = v
-	want := Fit{Conflicts: one("/address", `192.0.2.100 belongs to VRRP instance "web", whose accept_mode is false, so no connection would reach the service: use another address, or set accept_mode to true`)}
-	if diff := cmp.Diff(want, d.FitVirtualServer("web", goodService())); diff != "" {
+	if diff := cmp.Diff(Fit{}, d.FitVirtualServer("web", goodService())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

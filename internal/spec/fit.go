@@ -22,7 +22,6 @@ func (d Desired) FitVRRPInstance(name string, v VRRPInstance) Fit {
 	taken(&fit.Conflicts, "VRRP instance", d.VRRPInstances, name)
 	d.fitOtherInstances(&fit, name, v)
 	fit.Conflicts = append(fit.Conflicts, v.AuthHMAC.replacedKeys(d.VRRPInstances[name].AuthHMAC)...)
-	d.fitAcceptMode(&fit, v)
 	fit.Conflicts = append(fit.Conflicts, d.AnycastConflicts(name, v)...)
 	d.fitTrackers(&fit, name, v)
 	return fit
@@ -58,23 +57,6 @@ func (d Desired) fitOtherInstances(fit *Fit, name string, v VRRPInstance) {
 		}
 	}
 }
-
-// fitAcceptMode reports the virtual servers whose packets an instance would drop.
-func (d Desired) fitAcceptMode(fit *Fit, v VRRPInstance) {
-	if !v.dropsPacketsToVIPs() {
-		return
-	}
-
-	for _, service := range slices.Sorted(maps.Keys(d.VirtualServers)) {
-		if at := d.VirtualServers[service].Address; at.IsValid() && v.has(at) {
-			fit.Conflicts.add("/accept_mode", "virtual server %q is at %s and would receive no connections: "+
-				"keep accept_mode true, which virtual servers require", service, at)
-		}
-	}
-}
-
-// dropsPacketsToVIPs reports whether accept_mode = false is in effect. The address owner always accepts (RFC 9568 §6.4.3).
-func (v *VRRPInstance) dropsPacketsToVIPs() bool { return !v.AcceptMode && v.Priority != OwnerPriority }
 
 // fitTrackers reports tracked objects that do not exist, and scripts that an instance cannot track.
 func (d Desired) fitTrackers(fit *Fit, name string, v VRRPInstance) {
@@ -144,14 +126,6 @@ func (d Desired) FitVirtualServer(name string, v VirtualServer) Fit {
 	fit.Conflicts = append(fit.Conflicts, d.portConflicts(name, &v)...)
 	if conflict := d.IPVSSettings.SourceNATConflict(); conflict != "" && v.SourceNAT != nil {
 		fit.Conflicts.add("/source_nat", "%s", conflict)
-	}
-
-	for _, instance := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
-		o := d.VRRPInstances[instance]
-		if o.dropsPacketsToVIPs() && v.Address.IsValid() && o.has(v.Address) {
-			fit.Conflicts.add("/address", "%s belongs to VRRP instance %q, whose accept_mode is false, "+
-				"so no connection would reach the service: use another address, or set accept_mode to true", v.Address, instance)
-		}
 	}
 
 	for _, server := range d.ServersOf(name) {

@@ -224,3 +224,6 @@ func (v *VRRPInstance) validateAddresses(errs *FieldErrors) {
 		seen[p.Addr()] = true
 	}
 }
+
+// DropsPacketsToVIPs reports whether accept_mode = false is in effect. The address owner always accepts (RFC 9568 §6.4.3).
+func (v *VRRPInstance) DropsPacketsToVIPs() bool { return !v.AcceptMode && v.Priority != OwnerPriority }

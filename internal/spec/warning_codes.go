@@ -31,6 +31,7 @@ const (
 	WarningBFDDown              WarningCode = "bfd_down"
 	WarningHookFails            WarningCode = "hook_fails"
 	WarningHookDelayed          WarningCode = "hook_delayed"
+	WarningPacketLoss           WarningCode = "packet_loss"
 	WarningKeepalivedRuns       WarningCode = "keepalived_runs"
 
 	WarningShutdownUnitInactive WarningCode = "shutdown_unit_inactive"
@@ -67,6 +68,7 @@ const (
 	WarningSourceSeparate    WarningCode = "source_nat_separate"
 	WarningRouteMissing      WarningCode = "route_missing"
 	WarningRuleMissing       WarningCode = "rule_missing"
+	WarningFTPHelperMissing  WarningCode = "ftp_helper_missing"
 	WarningKernelRejects     WarningCode = "kernel_rejects"
 
 	WarningServersStarting          WarningCode = "servers_starting"

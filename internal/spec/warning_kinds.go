@@ -77,6 +77,7 @@ var warningKinds = map[WarningCode]warningKind{
 	WarningBFDDown:              inLog(Risk, "enable BFD for the director on the router, and allow its UDP port in both directions"),
 	WarningNeighborLost:         {Risk, Inspect("", "ip neighbor")},
 	WarningDuplicateAddress:     {Risk, Inspect("", "ip neighbor")},
+	WarningPacketLoss:           {Risk, Inspect("", "ip -statistics link")},
 	WarningNoRoute:              {Risk, Inspect("", "ip route show table all")},
 	WarningClientsRemoved:       inDoctor(Risk, "restore the setting, and reload the agent"),
 	WarningRevokedTokenAccepted: {Risk, Inspect("", "lvs-agent token list")},
@@ -100,7 +101,7 @@ var plainWarnings = map[warningKind][]WarningCode{
 		WarningDrainInterrupted, WarningNetworkFlapping, WarningCheckFlapping, WarningRestartTooSlow, WarningLineageUnreadable,
 		WarningDCSUnreachable, WarningPrimaryCannotWrite, WarningServerCertificateExpires, WarningCheckCertificateExpires,
 		WarningDiscoveryStale, WarningDiscoveryRejected, WarningDiscoveryHeld, WarningIntervalTooShort, WarningUnconfirmed,
-		WarningServerInMaintenance, WarningVersionMismatch, WarningSyncImpaired,
+		WarningServerInMaintenance, WarningVersionMismatch, WarningSyncImpaired, WarningFTPHelperMissing,
 	},
 	ofConfiguration: {
 		WarningSecretRemoved, WarningSecretDiffers, WarningUnicastPeerRouted, WarningPrefixTooShort, WarningVIPOffSubnet,

@@ -34,6 +34,7 @@ type WitnessReport struct {
 type Handshakes struct {
 	Outcome  HandshakeOutcome `json:"outcome" enum:"answered,refused,silent,unusable" doc:"of the last handshake; unusable if this director cannot be a witness for the endpoint"`
 	Answered int              `json:"answered" doc:"number of handshakes that got a SYN-ACK"`
+	Lost     int              `json:"lost,omitempty" doc:"of a single handshake that was answered: number of earlier SYNs that were not"`
 	Client   netip.AddrPort   `json:"client,omitzero" doc:"source of the handshakes"`
 	Reason   string           `json:"reason,omitempty" doc:"why it is unusable, or what has refused a query"`
 	OneWay   bool             `json:"one_way,omitempty" doc:"a nat server responded directly, so the return path of routed clients was not tested"`

@@ -46,6 +46,9 @@ func (a *Admitter) DryRunWarnings(object any) spec.Warnings {
 		if v.Clients != nil && a.Host.Connections != nil {
 			all = append(all, cutOffWarnings(a.Running(), v, a.Host.Connections())...)
 		}
+		if v.NeedsFTPHelper(nil) && a.Host.LacksFTPHelper() {
+			all = append(all, spec.FTPHelperMissing())
+		}
 		return all
 	case spec.VRRPInstance:
 		return append(a.Host.Keepalived.Unchecked(), a.instanceWarnings(v)...)

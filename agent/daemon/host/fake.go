@@ -47,6 +47,8 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		Notifier: hook.Discard{},
 		Sources:  discovery.HostSources(files.Read),
 
+		LacksFTPHelper: func() bool { return false },
+
 		Modules:      func() (ipvs.Modules, error) { return nil, nil },
 		PrepareReset: func([]ipvs.Op) func() { return func() {} },
 

@@ -73,6 +73,9 @@ type Host struct {
 	GrantErrors func() []error
 	Close       func() error
 
+	// LacksFTPHelper is that of package ipvs.
+	LacksFTPHelper func() bool
+
 	// Modules and PrepareReset are those of balance.Config.
 	Modules      func() (ipvs.Modules, error)
 	PrepareReset func([]ipvs.Op) (reset func())
@@ -157,6 +160,8 @@ type Links interface {
 	vrrp.VirtualLinks
 	vrrp.PacketFilter
 	bgp.Routes
+	// AdmitServices exempts the ports of the virtual servers from the PacketFilter.
+	AdmitServices(spec.Desired) error
 	// SuspendRenewal leaves the renewal of address lifetimes to the next agent.
 	SuspendRenewal() (resume func())
 	// Check reports why this host cannot have the instance. Interfaces and addresses that stored instances use may be

@@ -107,6 +107,8 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		UnresolvedNeighbors: neighbors.Unresolved,
 		UseOwnSource:        neighbors.UseOwnSource,
 
+		LacksFTPHelper: ipvs.LacksFTPHelper,
+
 		Table:        balancing.table,
 		Modules:      balancing.modules,
 		Settings:     settings,

@@ -169,6 +169,15 @@ func (v *serviceView) forwardsFrom(server netip.Addr) bool {
 	return v.forwards[key]
 }
 
+// addFTPProblem reports a missing FTP helper.
+func (v *serviceView) addFTPProblem(name string, s *spec.VirtualServerStatus) {
+	if service := v.running.VirtualServers[name]; service.NeedsFTPHelper(v.running.RealServers[name]) && v.Host.LacksFTPHelper() {
+		w := spec.FTPHelperMissing()
+		w.Object = spec.KindVirtualServer.Named(name)
+		warn(s, w)
+	}
+}
+
 // addFirewallProblem reports traffic that the host's firewall drops.
 func (v *serviceView) addFirewallProblem(name string, s *spec.VirtualServerStatus) {
 	director, filtered := v.firewall()

@@ -57,6 +57,7 @@ func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.Vir
 	v.addRouteProblem(name, &s)
 	v.addRuleProblem(name, &s)
 	v.addFirewallProblem(name, &s)
+	v.addFTPProblem(name, &s)
 	v.addUnanswered(name, &s)
 	if !v.bypassed() {
 		warn(&s, v.stored.LoopWarnings(name, v.host.Addresses)...)

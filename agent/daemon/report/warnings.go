@@ -56,6 +56,7 @@ var warningSources = []struct {
 	{Operator, (*Reporter).scriptWarnings},
 	{Operator, (*Reporter).flappingWarnings},
 	{Operator, (*Reporter).networkWarnings},
+	{Operator, (*Reporter).lossWarnings},
 	{Operator, (*Reporter).lineageWarnings},
 	{Operator, (*Reporter).takeoverWarnings},
 	{Operator, (*Reporter).drainWarnings},
@@ -83,6 +84,8 @@ func (r *Reporter) storeWarnings() spec.Warnings {
 }
 
 func (r *Reporter) takeoverWarnings() spec.Warnings { return r.Probation.Warnings() }
+
+func (r *Reporter) lossWarnings() spec.Warnings { return r.Witness.LossWarnings() }
 
 func (r *Reporter) hookWarnings() spec.Warnings { return r.Hooks.Warnings() }
 

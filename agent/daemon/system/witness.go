@@ -118,6 +118,9 @@ func (o Observed) PathChanged(object spec.Subject, from, to spec.Answer) {
 	}
 }
 
+// LossChanged implements witness.Director.
+func (o Observed) LossChanged() { o.Wake(StatusChanged) }
+
 // FateOfProbe implements witness.Witness.Firewall.
 func (s *System) FateOfProbe(protocol spec.Protocol, client, to netip.AddrPort) (fate, elsewhere firewall.Fate) {
 	director, filtered := s.FirewallNeeds(s.Running())

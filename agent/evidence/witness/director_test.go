@@ -74,6 +74,7 @@ func (f *fakeDirector) Partners() spec.Partners                          { defer
 func (f *fakeDirector) Excuses(spec.Subject) bool                        { defer f.lock()(); return f.excused }
 func (f *fakeDirector) LeavesQuiesced() bool                             { defer f.lock()(); return f.leaves }
 func (f *fakeDirector) Suspect(spec.Subject)                             { defer f.lock()(); f.suspected++ }
+func (*fakeDirector) LossChanged()                                       {}
 func (*fakeDirector) PathChanged(spec.Subject, spec.Answer, spec.Answer) {}
 
 func (f *fakeDirector) States() map[string]spec.InstanceState {

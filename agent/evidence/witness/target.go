@@ -150,7 +150,7 @@ func localTarget(d spec.Desired, name string, s socket) target {
 		udp:        s.udp,
 		object:     spec.KindVRRPInstance.Named(name),
 		declared:   len(instance.ServicePorts) > 0,
-		unaccepted: !instance.AcceptMode && instance.Priority != spec.OwnerPriority,
+		unaccepted: instance.DropsPacketsToVIPs(),
 	}
 
 	if s.udp {

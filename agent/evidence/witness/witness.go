@@ -49,6 +49,8 @@ type Director interface {
 	Suspect(spec.Subject)
 	// PathChanged reports a new result of Path.
 	PathChanged(object spec.Subject, from, to spec.Answer)
+	// LossChanged reports a new result of LossWarnings.
+	LossChanged()
 }
 
 // Witness has the evidence about the endpoints that this director holds.
@@ -71,6 +73,8 @@ type Witness struct {
 	balances bool
 	wake     chan struct{}
 	probes   atomic.Uint64
+	// lossSuspected wakes sampleLosses.
+	lossSuspected chan struct{}
 
 	// cursor is the last endpoint of the previous round. It belongs to Run.
 	cursor netip.AddrPort
@@ -96,6 +100,8 @@ func New(d Director, enabled func() bool, balances bool) *Witness {
 		wake:     make(chan struct{}, 1),
 		records:  map[socket]*record{},
 		absent:   map[string]string{},
+
+		lossSuspected: make(chan struct{}, 1),
 	}
 }
 
@@ -116,6 +122,10 @@ func (w *Witness) Trigger() {
 
 // Run works until the context is done. It sleeps while this director holds nothing.
 func (w *Witness) Run(ctx context.Context) error {
+	var sampler sync.WaitGroup
+	defer sampler.Wait()
+	sampler.Go(func() { w.sampleLosses(ctx) })
+
 	for {
 		began := time.Now()
 		targets := w.targets(w.director.Running())
@@ -209,6 +219,7 @@ func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
 		suspect := w.recordOf(t).add(t, seen, excused, time.Now())
 		w.mu.Unlock()
 
+		w.noteLoss(t.socket(), seen.witness, seen.Handshakes)
 		if suspect && ctx.Err() == nil {
 			w.director.Suspect(t.object)
 		}

@@ -17,7 +17,7 @@ func checkFeatures(v spec.VRRPInstance) (errs spec.FieldErrors) {
 		check("/virtual_mac", kmod.Check("macvlan"))
 		check("/virtual_mac", sysctl.IPv4Conf("all", "arp_ignore").CheckMount())
 	}
-	if !v.AcceptMode && v.Priority != spec.OwnerPriority {
+	if v.DropsPacketsToVIPs() {
 		check("/accept_mode", kmod.Check("nf_tables"))
 	}
 	return errs

@@ -10,7 +10,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
@@ -69,13 +68,11 @@ func NewKernel(l Ledgers) (*Kernel, error) {
 	}
 
 	return &Kernel{
-		claims:   c,
-		netlink:  d,
-		labels:   d.labels,
-		settings: settings,
-		filter: &packetFilter{
-			connect: func() (*nftables.Conn, error) { return nftables.New(nftables.AsLasting()) },
-		},
+		claims:     c,
+		netlink:    d,
+		labels:     d.labels,
+		settings:   settings,
+		filter:     &packetFilter{},
 		sources:    map[sourceKey]netip.Addr{},
 		announcers: map[announcerKey]announcer{},
 	}, nil

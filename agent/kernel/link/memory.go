@@ -304,6 +304,9 @@ func (m *Memory) DropPacketsTo(addresses []netip.Addr) error {
 	return nil
 }
 
+// AdmitServices does nothing, because no packet arrives.
+func (*Memory) AdmitServices(spec.Desired) error { return nil }
+
 // EnsureRoute adds a route, and reports whether it was missing.
 func (m *Memory) EnsureRoute(r spec.VirtualRoute) (written bool, err error) {
 	return addMissing(m.host, &m.host.routes, r), nil

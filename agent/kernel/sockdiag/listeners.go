@@ -15,13 +15,22 @@ func Listeners(port uint16) (addresses []netip.Addr, _ error) {
 	return addresses, err
 }
 
+// Listening returns the local ends of all open TCP ports.
+func Listening() (all []netip.AddrPort, _ error) {
+	sockets, err := list(1<<unix.BPF_TCP_LISTEN, func(Socket) bool { return true })
+	for _, s := range sockets {
+		all = append(all, s.Local)
+	}
+	return all, err
+}
+
 // ListeningPorts returns the TCP ports that are open on any address.
 func ListeningPorts() (map[uint16]bool, error) {
-	sockets, err := list(1<<unix.BPF_TCP_LISTEN, func(Socket) bool { return true })
+	all, err := Listening()
 
 	ports := map[uint16]bool{}
-	for _, s := range sockets {
-		ports[s.Local.Port()] = true
+	for _, at := range all {
+		ports[at.Port()] = true
 	}
 	return ports, err
 }

@@ -321,10 +321,10 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"failover, which brings up an interface that already has the addresses. The network must allow "+
 					"directors to send from more than one MAC address, which many hypervisors and clouds do not."),
 			"accept_mode": attribute.Bool(d.AcceptMode,
-				"Whether the active director accepts packets addressed to the VIPs, which any service on them requires. "+
-					"This is Accept_Mode in RFC 9568, where it is off by default. With `false` (version 3 only), such "+
-					"packets are dropped, except for neighbor discovery. The address owner (priority 255) always accepts "+
-					"them."),
+				"Whether programs on the active director, such as a proxy or SSH, are reachable on the VIPs. This is "+
+					"Accept_Mode in RFC 9568, where it is off by default. With `false` (version 3 only), only virtual servers "+
+					"and neighbor discovery work on them, and they do not respond to ping. The address owner (priority 255) "+
+					"always accepts all packets."),
 			"address_options":    addressOptionsAttribute(),
 			"excluded_addresses": excludedAddressesAttribute(),
 			"virtual_routes":     virtualRoutesAttribute(),

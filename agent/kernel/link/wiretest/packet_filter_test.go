@@ -2,11 +2,14 @@ package wiretest
 
 import (
 	"net/netip"
+	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/google/nftables"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 )
 
@@ -47,11 +50,60 @@ func TestKernel_RemovesTheFilterTableAfterAnExternalChange(t *testing.T) {
 		}
 	}
 	drop(netip.MustParseAddr("192.0.2.100"))
-	if n := inTable(t, h, func(c *nftables.Conn, chain *nftables.Chain) { c.FlushChain(chain) }); n != 1 {
-		t.Fatalf("there are %d chains, want 1", n)
+	if n := inTable(t, h, func(c *nftables.Conn, chain *nftables.Chain) { c.FlushChain(chain) }); n != 2 {
+		t.Fatalf("there are %d chains, want 2", n)
 	}
 	drop()
 	if n := inTable(t, h, func(*nftables.Conn, *nftables.Chain) {}); n != 0 {
 		t.Errorf("%d chains are left", n)
+	}
+}
+
+func TestKernel_FilterFollowsThousandsOfServices(t *testing.T) {
+	t.Parallel()
+	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
+	k := open(t, h, &link.MemoryLedger{})
+	vips := []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100")}
+
+	d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{
+		"mark":  {FirewallMark: 7},
+		"range": {Address: vips[1], Protocol: spec.UDP, Port: 53, AdditionalPorts: []string{"30000-31000"}},
+		"other": {Address: netip.MustParseAddr("192.0.2.101"), Protocol: spec.TCP, Port: 22},
+	}}
+	for port := 1000; port < 3000; port++ {
+		d.VirtualServers[strconv.Itoa(port)] = spec.VirtualServer{Address: vips[0], Protocol: spec.TCP, Port: port}
+	}
+
+	rules := func(change func() error) string {
+		t.Helper()
+		if err := h.Do(change); err != nil {
+			t.Fatal(err)
+		}
+		output, err := h.Output(t.Context(), "nft", "--handle", "list", "table", "inet", "lvs-agent")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return output
+	}
+
+	strict := rules(func() error { return k.DropPacketsTo(vips) })
+	admitting := rules(func() error { return k.AdmitServices(d) })
+	for _, want := range []string{
+		"ip daddr 192.0.2.100 tcp dport 2999", "ip6 daddr 2001:db8::100 udp dport 30000-31000", "mark 0x00000007",
+		"icmp type destination-unreachable", "icmpv6 type packet-too-big",
+	} {
+		if strings.Contains(strict, want) || !strings.Contains(admitting, want) {
+			t.Errorf("only the filter with services should admit %q", want)
+		}
+	}
+	if strings.Contains(admitting, "192.0.2.101") {
+		t.Error("a service on another address has a rule")
+	}
+
+	if rules(func() error { return k.DropPacketsTo(vips) }) != admitting {
+		t.Error("an intact table was replaced")
+	}
+	if strings.Contains(rules(func() error { return k.AdmitServices(spec.Desired{}) }), "dport") {
+		t.Error("deleted services are still admitted")
 	}
 }

@@ -1,6 +1,7 @@
 package doctortest
 
 import (
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -33,6 +34,22 @@ func (p *pair) localClients(t *testing.T) {
 	lab.Eventually(t, "d1 reaches its VIP", connects)
 	if got := adviceOf(p.examine(t, p.D1)); got != "" {
 		t.Errorf("the advice is still %q", got)
+	}
+}
+
+func (p *pair) vipExposes(t *testing.T) {
+	testmark.Long(t)
+	var ssh net.Listener
+	if err := p.D1.Host.Do(func() (err error) {
+		ssh, err = (&net.ListenConfig{}).Listen(t.Context(), "tcp", ":22")
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = ssh.Close() }()
+
+	if got := adviceOf(p.examine(t, p.D1)); got != "local_clients vip_exposes" {
+		t.Errorf("with a program on all addresses, the advice is %q", got)
 	}
 }
 

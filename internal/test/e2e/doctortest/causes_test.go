@@ -65,6 +65,7 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 	t.Run("first servers", p.firstServers)
 	t.Run("slow first server", p.slowFirstServer)
 	t.Run("local_clients", p.localClients)
+	t.Run("vip_exposes", p.vipExposes)
 	t.Run("drain_unsupported", p.drainUnsupported)
 	t.Run("left_out", p.leftOut)
 	t.Run("reset_unsupported", p.resetUnsupported)
@@ -158,13 +159,13 @@ func (p *pair) warnings(t *testing.T, d *director.Director) []string {
 }
 
 // elsewhere are causes that have their own tests: followDoctor and managedFirewalls in servicetest, foreignTable,
-// statefulFirewall, localClients, drainUnsupported, advise in mistaketest, and the situations of monitoringtest.
+// statefulFirewall, localClients, vipExposes, drainUnsupported, advise in mistaketest, and the situations of monitoringtest.
 // binary_unlocked and unit_disabled are in TestPackageScripts of servicetest, and reset_unsupported in resetUnsupported.
 // serving_advice only passes on the agent's verdict. The script causes need no network, and have a unit test in agent/doctor.
 func elsewhere() []string {
 	return []string{"addresses_taken", "networkd_keeps_routes", "firewall_zone", "firewall_rpfilter", "table_differs", "firewall_closed",
 		"firewall_tracking", "serving", "local_clients", "drain_unsupported", "serving_advice", "unprotected", "binary_unlocked",
-		"reset_unsupported", "script_breaks_failover", "script_differs", "unit_disabled", "left_out"}
+		"reset_unsupported", "script_breaks_failover", "script_differs", "unit_disabled", "left_out", "vip_exposes"}
 }
 
 func TestEveryCauseHasALab(t *testing.T) {

@@ -19,7 +19,8 @@ func vrrpEdits(all scope) {
 	timeoutEdits(s.in("timeouts"))
 	s.right(`name="front"; accept_mode=true; advertisement_interval="2s"; checksum_compatibility="rfc5798"; preempt=false;
 		preempt_delay="1s"; sync_group="all"; meant=["lone_sync_group"]; virtual_addresses.1="192.0.2.103/24"`)
-	s.wrong(`accept_mode=false; virtual_addresses.0="192.0.2.200/24"`, when(isPlainDR))
+	s.wrong(`accept_mode=false`, when(isPlainDR), with(`version=2`))
+	s.wrong(`virtual_addresses.0="192.0.2.200/24"`, when(isPlainDR))
 	s.wrong(`virtual_addresses.1="192.0.2.1/24"`) // the client's
 	s.wrong(`excluded_addresses.0.address="192.0.2.98/24"`, natReady, inheritedForwarding,
 		given("virtual_addresses.1=; /"+service+`.forwarding_method="nat"; /`+service+".tunnel="))
