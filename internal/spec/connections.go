@@ -12,7 +12,8 @@ type Connections struct {
 type Connection struct {
 	Protocol      string         `json:"protocol" doc:"tcp, udp or sctp; ip for the template of a firewall mark"`
 	Client        netip.AddrPort `json:"client" doc:"a template has port 0, and its address may be a network"`
-	Virtual       netip.AddrPort `json:"virtual" doc:"VIP and port"`
+	Virtual       netip.AddrPort `json:"virtual" doc:"VIP and port; a template for several ports has port 0, and one with firewall_mark has the unspecified address"`
+	FirewallMark  uint32         `json:"firewall_mark,omitzero" doc:"set for the template of a firewall mark whose VIP is not known"`
 	VirtualServer string         `json:"virtual_server,omitempty" doc:"omitted if the agent has no matching service"`
 	RealServer    netip.AddrPort `json:"real_server"`
 	State         string         `json:"state" doc:"the kernel's name, such as ESTABLISHED or FIN_WAIT; TEMPLATE for a persistence template"`

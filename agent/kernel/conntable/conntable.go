@@ -3,6 +3,7 @@
 package conntable
 
 import (
+	"encoding/binary"
 	"iter"
 	"net/netip"
 	"os"
@@ -21,6 +22,15 @@ type Entry struct {
 
 // IsTemplate reports whether the entry is a persistence template, whose client address may be a network.
 func (e Entry) IsTemplate() bool { return e.Client.Port() == 0 }
+
+// mark returns the firewall mark of a template, or 0. The kernel stores it in the first four bytes of the virtual address
+// (ip_vs_sched_persist).
+func (e Entry) mark() uint32 {
+	if e.Protocol != "IP" || !e.IsTemplate() {
+		return 0
+	}
+	return binary.BigEndian.Uint32(e.Virtual.Addr().AsSlice())
+}
 
 // All returns the entries of this network namespace. Without IPVS there are none.
 func All() iter.Seq[Entry] {

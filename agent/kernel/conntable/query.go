@@ -62,10 +62,12 @@ func Query(ctx context.Context, table iter.Seq[Entry], d spec.Desired, f spec.Co
 			found.Truncated = true
 			break
 		}
+		virtual, mark := destinationOf(e, d.VirtualServers[name])
 		found.Connections = append(found.Connections, spec.Connection{
 			Protocol:      strings.ToLower(e.Protocol),
 			Client:        e.Client,
-			Virtual:       e.Virtual,
+			Virtual:       virtual,
+			FirewallMark:  mark,
 			VirtualServer: name,
 			RealServer:    e.Server,
 			State:         e.State,
@@ -76,6 +78,19 @@ func Query(ctx context.Context, table iter.Seq[Entry], d spec.Desired, f spec.Co
 
 	slices.SortFunc(found.Connections, func(a, b spec.Connection) int { return a.Client.Compare(b.Client) })
 	return found, nil
+}
+
+// destinationOf keeps a mark from being shown as an address. The mark of additional ports is internal, and stands for the VIP.
+func destinationOf(e Entry, v spec.VirtualServer) (virtual netip.AddrPort, mark uint32) {
+	switch mark = e.mark(); {
+	case mark == 0:
+		return e.Virtual, 0
+	case v.HasAdditionalPorts():
+		return netip.AddrPortFrom(v.Address, 0), 0
+	case e.Virtual.Addr().Is6():
+		return netip.AddrPortFrom(netip.IPv6Unspecified(), 0), mark
+	}
+	return netip.AddrPortFrom(netip.IPv4Unspecified(), 0), mark
 }
 
 func matcher(what, text string) (func(netip.AddrPort) bool, error) {
@@ -94,15 +109,26 @@ func matcher(what, text string) (func(netip.AddrPort) bool, error) {
 	return nil, fmt.Errorf("%s %q is invalid: use an address, ADDRESS:PORT or a network such as 192.0.2.0/24", what, text)
 }
 
-// serviceIndex finds the service of an entry. The table does not show marks, so their services are found by real server.
+// serviceIndex finds the service of an entry. Only a template shows its mark, so the connections of a firewall_mark are found by
+// real server.
 type serviceIndex struct {
 	byEndpoint spec.ServiceIndex
+	byMark     map[familyMark]string
 	byServer   map[netip.Addr]string
 }
 
+// familyMark identifies a service, because IPv4 and IPv6 may use the same mark.
+type familyMark struct {
+	mark uint32
+	ipv6 bool
+}
+
 func indexServices(d spec.Desired) serviceIndex {
-	index := serviceIndex{d.IndexServices(), map[netip.Addr]string{}}
+	index := serviceIndex{d.IndexServices(), map[familyMark]string{}, map[netip.Addr]string{}}
 	for name, v := range d.VirtualServers {
+		if mark := v.Mark(); mark != 0 {
+			index.byMark[familyMark{mark, v.AddressFamily() == spec.IPv6}] = name
+		}
 		if v.FirewallMark == 0 {
 			continue
 		}
@@ -118,6 +144,9 @@ func indexServices(d spec.Desired) serviceIndex {
 }
 
 func (index serviceIndex) of(e Entry) string {
+	if mark := e.mark(); mark != 0 {
+		return index.byMark[familyMark{mark, e.Virtual.Addr().Is6()}]
+	}
 	if name, ok := index.byEndpoint.Find(spec.Protocol(strings.ToLower(e.Protocol)), e.Virtual); ok {
 		return name
 	}

@@ -50,6 +50,42 @@ UDP CB007101 C352 C0000265 0035 0A000003 0035 UDP LOCAL 30
 	}
 }
 
+func TestQueryNamesTheTemplatesOfMarks(t *testing.T) {
+	withPorts := func(vip string) spec.VirtualServer {
+		return spec.VirtualServer{Address: netip.MustParseAddr(vip), Port: 80, Protocol: spec.TCP, AdditionalPorts: []string{"443"}}
+	}
+	web, web6 := withPorts("192.0.2.100"), withPorts("2001:db8::100")
+	shared := map[netip.AddrPort]spec.RealServer{netip.MustParseAddrPort("10.0.0.1:0"): {}}
+	d := spec.Desired{
+		VirtualServers: map[string]spec.VirtualServer{"web": web, "web6": web6, "seven": {FirewallMark: 7}, "eight": {FirewallMark: 8}},
+		RealServers:    spec.Servers[spec.RealServer]{"web": shared, "seven": shared, "eight": shared},
+	}
+	table := fmt.Sprintf(`IP  C6336401 0000 %08X 0000 0A000001 0000 ASSURED LOCAL 300
+TCP C6336401 C350 C0000264 01BB 0A000001 01BB ESTABLISHED LOCAL 899
+IP  C6336402 0000 00000007 0000 0A000001 0000 ASSURED LOCAL 300
+IP  C6336403 0000 00000009 0000 0A000001 0000 ASSURED LOCAL 300
+IP  2001:db8::1 0000 %04x:%04x:: 0000 2001:db8::21 0000 ASSURED LOCAL 300
+`, web.Mark(), web6.Mark()>>16, web6.Mark()&0xffff)
+
+	for filter, want := range map[spec.ConnectionFilter]string{
+		{VirtualServer: "web"}:   "web 192.0.2.100:0 0;web 192.0.2.100:443 0;",
+		{VirtualServer: "web6"}:  "web6 [2001:db8::100]:0 0;",
+		{VirtualServer: "seven"}: "seven 0.0.0.0:0 7;",
+		{VirtualServer: "eight"}: "",
+		{Client: "198.51.100.3"}: " 0.0.0.0:0 9;",
+	} {
+		filter.Limit = 10
+		found, err := Query(t.Context(), Parse(strings.NewReader(table)), d, filter)
+		got := ""
+		for _, c := range found.Connections {
+			got += fmt.Sprintf("%s %s %d;", c.VirtualServer, c.Virtual, c.FirewallMark)
+		}
+		if err != nil || got != want {
+			t.Errorf("%+v: %q, %v; want %q", filter, got, err, want)
+		}
+	}
+}
+
 func TestQueryFindsEachSCTPState(t *testing.T) {
 	kernelNames := []string{
 		"NONE", "INIT1", "INIT", "C-SENT", "C-REPLIED", "C-WAIT", "COOKIE", "C-ECHOED", "ESTABLISHED", "S-SENT", "S-RECEIVED",

@@ -36,7 +36,11 @@ func PrintConnections(to Screen, all []spec.Connection) {
 		if c.Synced {
 			c.State += ", synced"
 		}
-		t.add(c.Protocol, c.Client, dash(c.VirtualServer), c.Virtual, c.RealServer, c.State, c.Expires)
+		vip := c.Virtual.String()
+		if c.FirewallMark != 0 {
+			vip = fmt.Sprintf("mark %d", c.FirewallMark)
+		}
+		t.add(c.Protocol, c.Client, dash(c.VirtualServer), vip, c.RealServer, c.State, c.Expires)
 	}
 	to.tableOr(t, "no connections")
 }
