@@ -112,9 +112,7 @@ func activeOn(c spec.Cluster, instance string) (directors []string) {
 // unconfigured describes a cluster whose directors are all empty, or returns "". A reinstalled director sees only itself, and it
 // must not pass the check before a reboot of its partner. Several remain empty after a first apply has failed.
 func unconfigured(c spec.Cluster) string {
-	mayServe := func(d spec.ClusterDirector) bool {
-		return d.Status == nil || len(d.Status.VRRPInstances)+len(d.Status.AnycastAddresses)+len(d.Status.VirtualServers) > 0
-	}
+	mayServe := func(d spec.ClusterDirector) bool { return d.Status == nil || !d.Status.IsEmpty() }
 
 	switch {
 	case len(c.Directors) == 0, slices.ContainsFunc(c.Directors, mayServe):

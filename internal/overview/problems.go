@@ -120,11 +120,11 @@ func (ps Problems) Of(director string) Problems {
 }
 
 // SeenFrom returns those that count in the status of one director. A fault of a partner's host or network remains as a notice,
-// because it may be the cause.
+// because it may be the cause. An empty configuration counts on every director, because all of them have it.
 func (ps Problems) SeenFrom(director string) (seen Problems) {
 	for _, p := range ps {
 		switch {
-		case p.Source == FromServing, p.Source == FromDirector && p.Director == director:
+		case p.Source == FromServing, p.Source == FromDirector && p.Director == director, p.Code == spec.WarningUnconfigured:
 			seen = append(seen, p)
 		case p.Source == FromDirector && p.tier < tierLocal:
 			p.Severity = spec.Notice

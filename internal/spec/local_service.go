@@ -86,6 +86,11 @@ func (s VRRPInstanceState) Label() string {
 // LacksIPVS reports whether the kernel has no IPVS although something needs it.
 func (s Status) LacksIPVS() bool { return !s.IPVS.Available && len(s.VirtualServers) > 0 }
 
+// IsEmpty reports whether the director has no VIP and no virtual server.
+func (s Status) IsEmpty() bool {
+	return len(s.VRRPInstances)+len(s.AnycastAddresses)+len(s.VirtualServers) == 0
+}
+
 // ServicePort is a port on which a program of the director serves a VIP.
 type ServicePort struct {
 	Protocol Protocol

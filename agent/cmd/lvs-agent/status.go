@@ -112,8 +112,11 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 		return false, err
 	}
 
+	// The text names the holders, and an empty director is a problem only if its partners are empty too.
+	needsPartners := !asJSON || status.IsEmpty()
+	verdict, judged, err := readVerdict(ctx, director, needsPartners)
+
 	// A degraded agent may have no verdict, and its status is still worth printing.
-	verdict, judged, err := readVerdict(ctx, director, asJSON)
 	if err != nil && status.Degraded == "" {
 		return false, err
 	}
@@ -124,8 +127,8 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 		status, partners = cmp.Or(judged[0].Status, status), judged[1:]
 	}
 
-	alone := spec.Cluster{Directors: []spec.ClusterDirector{{Name: status.Name, Status: status}}, Serving: verdict}
-	wrong = !overview.ProblemsOf(alone).SeenFrom(status.Name).IsWell()
+	directors := append([]spec.ClusterDirector{{Name: status.Name, Status: status}}, partners...)
+	wrong = !overview.ProblemsOf(spec.Cluster{Directors: directors, Serving: verdict}).SeenFrom(status.Name).IsWell()
 	if asJSON {
 		return wrong, view.PrintJSONLines(on, []*spec.Status{status})
 	}
@@ -133,10 +136,10 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	return wrong, nil
 }
 
-// readVerdict returns a director's verdict on the cluster. The text also names the holders, so it needs the directors
-// that were judged, of which the queried one is the first.
-func readVerdict(ctx context.Context, director *client.Client, asJSON bool) (_ *spec.Serving, judged []spec.ClusterDirector, _ error) {
-	if !asJSON {
+// readVerdict returns a director's verdict on the cluster, and if needed the directors that were judged, of which the queried
+// one is the first.
+func readVerdict(ctx context.Context, director *client.Client, needsPartners bool) (_ *spec.Serving, judged []spec.ClusterDirector, _ error) {
+	if needsPartners {
 		if cluster, err := director.Cluster(ctx); err == nil && cluster.Serving != nil {
 			return cluster.Serving, cluster.Directors, nil
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -50,6 +51,33 @@ func TestClusterStatusComesFromOneDirector(t *testing.T) {
 	}
 	if _, err := command(t, "status", "--instance", "wbe", "unix://"+path); err == nil || !strings.Contains(err.Error(), `instance "wbe"`) {
 		t.Errorf("for an unknown instance: %v", err)
+	}
+}
+
+func TestCheckFailsWhileNoDirectorHasAnythingToServe(t *testing.T) {
+	t.Parallel()
+	const empty = `{"name":"d1","version":"1"}`
+	for partner, wantFailure := range map[string]bool{
+		``:                                      true,
+		`,{"name":"d2","status":{"name":"d2"}}`: true,
+		`,{"name":"d2","status":{"name":"d2","vrrp_instances":{"web":{"state":"active"}}}}`: false,
+	} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/v1/cluster" {
+				fmt.Fprintf(w, `{"serving":{},"directors":[{"name":"d1","status":%s}%s]}`, empty, partner)
+				return
+			}
+			fmt.Fprint(w, empty)
+		}))
+		defer server.Close()
+
+		for _, flag := range []string{"--cluster=false", "--json", "--cluster"} {
+			output, err := command(t, "status", "--check", flag, server.URL)
+			explains := flag == "--json" || strings.Contains(output, "terraform apply") == wantFailure
+			if errors.Is(err, exitUnhealthy) != wantFailure || !explains {
+				t.Errorf("%s with the partners %q: %v\n%s", flag, partner, err, output)
+			}
+		}
 	}
 }
 
