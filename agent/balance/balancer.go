@@ -113,6 +113,7 @@ type Balancer struct {
 	expiresConnections func() bool
 	expiresTemplates   func() bool
 	flows              flowCounter
+	overloads          overloads
 	prepareReset       func([]ipvs.Op) func()
 	expiring           func(remove func())
 	barred             func(name string) string

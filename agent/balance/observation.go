@@ -217,6 +217,7 @@ func (s *observation) share() {
 // setObserved publishes a pass's observation to readers. The caller must have called beginPass.
 func (b *Balancer) setObserved(s observation) {
 	s.share()
+	b.overloads.observe(&s)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.observed.merge(s)

@@ -241,6 +241,7 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 			VirtualServerState: state,
 			WarningFields:      fallbackWarnings(state).About(spec.KindVirtualServer.Named(name)).Fields(),
 			Identity:           v.Identity(),
+			Scheduler:          v.Scheduler,
 			AdditionalPorts:    v.AdditionalPorts,
 			SourceAddress:      v.SourceAddress(),
 			AllowedNetworks:    len(v.Clients.Networks()),
@@ -344,6 +345,7 @@ func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *obser
 		}
 
 		counted := counters[address]
+		_, slowStart := seen.states.slowStarts[name][address]
 		return spec.RealServerStatus{
 			RealServerState: spec.RealServerState{
 				Healthy: state.health == spec.Healthy, Weight: int(destinations[address].Weight), Reason: reason, Backup: wanted.Backup,
@@ -352,6 +354,9 @@ func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *obser
 			InactiveConnections:   uint64(counted.Connections.Inactive),
 			PersistentConnections: uint64(counted.Connections.Persistent),
 			Traffic:               traffic(counted.Traffic),
+			ConnectionRate:        counted.Traffic.PerSecond.Connections,
+			SlowStart:             slowStart,
+			Limit:                 b.overloads.limit(key, address, destinations[address]),
 		}
 	}
 }

@@ -94,12 +94,7 @@ func fatesOf(c spec.Cluster) map[string]fate {
 	}
 
 	places, addresses := locateVIPs(c)
-	byAddress := map[netip.Addr]place{}
-	for object, p := range places {
-		for _, address := range addresses[object] {
-			byAddress[address] = byAddress[address].with(p)
-		}
-	}
+	byAddress := placesByAddress(places, addresses)
 
 	balanced := map[netip.Addr]bool{}
 	for name, verdict := range c.Serving.Services {

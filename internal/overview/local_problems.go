@@ -29,7 +29,7 @@ func localProblems(c spec.Cluster) (all Problems) {
 	}
 
 	for _, find := range []func(inspected) Problems{
-		inspected.agent, inspected.scripts, inspected.instances, inspected.services,
+		inspected.agent, inspected.scripts, inspected.instances, inspected.services, inspected.fullServices,
 		inspected.failingObjects, inspected.impairedObjects, inspected.drift, inspected.warnings,
 	} {
 		for _, d := range directors {

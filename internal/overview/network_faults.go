@@ -31,9 +31,12 @@ func networkFaults(c spec.Cluster) (all Problems) {
 	return all
 }
 
-// isSymptomOf reports whether drift or a fault of the network can explain an outage.
+// isSymptomOf reports whether a connection limit, drift or a fault of the network can explain an outage.
 func (p Problem) isSymptomOf(cause Problem) bool {
 	onSameDirector := p.Director == cause.Director
+	if cause.Code == spec.WarningConnectionLimit {
+		return onSameDirector && hasReason(serving.PathFails, serving.PathLossy, serving.Unanswered)(p.Warning)
+	}
 	if cause.tier != tierLink && cause.tier != tierNetwork {
 		return cause.Code == spec.WarningDrift && cause.tier == tierForwarding && onSameDirector && isForwardingFailure(p.Warning)
 	}

@@ -66,6 +66,16 @@ func locateVIPs(c spec.Cluster) (map[spec.Subject]place, map[spec.Subject][]neti
 	return places, addresses
 }
 
+func placesByAddress(places map[spec.Subject]place, addresses map[spec.Subject][]netip.Addr) map[netip.Addr]place {
+	byAddress := map[netip.Addr]place{}
+	for object, p := range places {
+		for _, address := range addresses[object] {
+			byAddress[address] = byAddress[address].with(p)
+		}
+	}
+	return byAddress
+}
+
 // locateService returns the VIP of a virtual server, and its place. A firewall mark has no VIP, and other software may manage
 // one. Then the traffic is on the directors that run the service, and among those, on the ones that hold any VIP.
 func locateService(c spec.Cluster, name string, vips map[netip.Addr]place) (netip.Addr, place) {

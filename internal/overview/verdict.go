@@ -133,6 +133,7 @@ var countedProblems = []struct {
 	{[]spec.WarningCode{spec.WarningDegraded}, "degraded", ""},
 	{[]spec.WarningCode{spec.WarningIPVSMissing}, "no IPVS", ""},
 	{[]spec.WarningCode{spec.WarningServiceDown, spec.WarningServiceDegraded}, "virtual server down", "virtual servers down"},
+	{[]spec.WarningCode{spec.WarningConnectionLimit}, "virtual server at its connection limit", "virtual servers at their connection limits"},
 	{[]spec.WarningCode{spec.WarningInstanceFault}, "VRRP instance in fault", "VRRP instances in fault"},
 	{[]spec.WarningCode{spec.WarningServerUnhealthy}, "real server unhealthy", "real servers unhealthy"},
 	{[]spec.WarningCode{spec.WarningScriptFailing}, "check script failing", "check scripts failing"},

@@ -23,7 +23,7 @@ type RealServer struct {
 	Backup           bool             `json:"backup,omitzero" required:"false" doc:"the server is health-checked, but takes traffic only while the primary servers are below quorum"`
 	ForwardingMethod ForwardingMethod `json:"forwarding_method,omitempty" enum:"nat,dr,tunnel" doc:"how packets reach this server; defaults to the service's method"`
 	Tunnel           *TunnelOptions   `json:"tunnel,omitzero" required:"false" doc:"how packets to this server are encapsulated; defaults to the service's tunnel"`
-	UpperThreshold   int              `json:"upper_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections at which the server stops getting new ones; 0 for no limit"`
+	UpperThreshold   int              `json:"upper_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of open and recently closed connections at which the server stops getting new ones; 0 for no limit"`
 	LowerThreshold   int              `json:"lower_threshold,omitzero" minimum:"0" maximum:"2147483647" required:"false" default:"0" doc:"number of connections below which a server that reached the upper threshold gets new ones again; 0 for the kernel's default, three quarters of the upper threshold"`
 	// Omitted fields are inherited from the service.
 	HealthCheck  *HealthCheck  `json:"health_check,omitzero" required:"false" doc:"how this server is checked; default: the service's setting"`

@@ -248,7 +248,8 @@ const (
 type VirtualServerStatus struct {
 	VirtualServerState
 	Identity Identity `json:"identity" doc:"the service's identity in the kernel"`
-	// AdditionalPorts and SourceAddress are those of the configuration that runs.
+	// Scheduler, AdditionalPorts and SourceAddress are those of the configuration that runs.
+	Scheduler       string                      `json:"scheduler,omitempty"`
 	AdditionalPorts []string                    `json:"additional_ports,omitempty"`
 	SourceAddress   netip.Addr                  `json:"source_nat_address,omitzero" doc:"what real servers see instead of the client's address"`
 	AllowedNetworks int                         `json:"allowed_networks,omitzero" doc:"number of networks in clients.allow; omitted if all clients are accepted"`
@@ -354,6 +355,17 @@ type RealServerStatus struct {
 	InactiveConnections   uint64      `json:"inactive_connections"`
 	PersistentConnections uint64      `json:"persistent_connections" doc:"clients that persistence keeps with the server"`
 	Traffic               Traffic     `json:"traffic"`
+
+	ConnectionRate uint64          `json:"connection_rate,omitzero" doc:"traffic.per_second.connections, which omit_traffic keeps here"`
+	SlowStart      bool            `json:"slow_start,omitzero" doc:"its weight is still rising to the configured one"`
+	Limit          ConnectionLimit `json:"limit,omitzero" doc:"omitted without upper_threshold"`
+}
+
+// ConnectionLimit has the thresholds of a real server. The kernel compares them with its active and inactive connections together.
+type ConnectionLimit struct {
+	Upper   uint64 `json:"upper" doc:"upper_threshold"`
+	Lower   uint64 `json:"lower" doc:"a server that has reached the limit gets new clients again below this count"`
+	Reached bool   `json:"reached,omitzero" doc:"the server was seen at upper_threshold, and has not been below the lower count since"`
 }
 
 // Leaving describes what the removal of the server waits for. It is "" for a server that is not being removed.

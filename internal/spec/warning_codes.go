@@ -154,6 +154,7 @@ const (
 	WarningNotActive          WarningCode = "not_active"
 	WarningActiveTwice        WarningCode = "active_twice"
 	WarningUnconfigured       WarningCode = "unconfigured"
+	WarningConnectionLimit    WarningCode = "connection_limit"
 	WarningLinkDown           WarningCode = "link_down"
 	WarningAddressMissing     WarningCode = "address_missing"
 	WarningServersUnreachable WarningCode = "servers_unreachable"

@@ -48,6 +48,7 @@ var warningKinds = map[WarningCode]warningKind{
 		"allows its port, and that replies have a route to the clients"),
 	WarningSplitBrain:          inDoctor(Outage, allowVRRP),
 	WarningMultiplePrimaries:   inLog(Outage, ""),
+	WarningConnectionLimit:     {Outage, Inspect("raise upper_threshold, which also counts closed connections, or add real servers", "lvs-agent connections")},
 	WarningServingUnknown:      inLog(Risk, "if it lasts, compare the checks of the directors in lvs-agent status --cluster"),
 	WarningNotRedundant:        inLog(Risk, "repair that director before the next failover or reboot"),
 	WarningDirectorUnreachable: inDoctor(Failure, ""),

@@ -196,8 +196,10 @@ func serverAttributes() map[string]schema.Attribute {
 		"tunnel": tunnelObject.Single("Encapsulation for this server with the `tunnel` forwarding method. Defaults to the " +
 			"virtual server's setting."),
 		"upper_threshold": attribute.Int(d.UpperThreshold, "Connection count at which the server stops receiving new "+
-			"connections, 0 to 2147483647. 0 means no limit. The limit does not apply to clients that persistence has "+
-			"already assigned to the server."),
+			"connections, 0 to 2147483647. 0 means no limit. The kernel counts open connections and closed ones, which it keeps "+
+			"for up to 2 minutes by default, so 10 short connections per second can reach a limit of 1200. `lvs-agent status` shows "+
+			"both counts at the limit. If all servers are at their limits, the service refuses new clients. The limit does not apply "+
+			"to clients that persistence has already assigned to the server."),
 		"lower_threshold": attribute.Int(d.LowerThreshold, "Connection count below which a server that reached "+
 			"`upper_threshold` receives new connections again. Must be less than `upper_threshold`. With 0, the kernel "+
 			"uses three quarters of `upper_threshold`."),

@@ -36,7 +36,9 @@ func PrintCluster(to Screen, c spec.Cluster, instances ...string) {
 	for _, kind := range spec.ObjectKinds() {
 		tables = append(tables, clusterConditions(c, kind))
 	}
-	to.sections(append(tables, clusterServices(c)))
+	servers := overview.RealServers(c)
+	to.sections(append(tables, clusterServices(c, servers, time.Now())))
+	printUndrains(to, servers)
 	printVIPs(to, c, instances, time.Now())
 	printExplanations(to, c, instances, time.Now())
 }
@@ -109,32 +111,6 @@ func clusterConditions(c spec.Cluster, kind *spec.KindInfo) table {
 	return t
 }
 
-func clusterServices(c spec.Cluster) table {
-	t := sideBySide(c, "VIRTUAL SERVER", "REAL SERVER")
-	t.nested = true
-
-	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers }) {
-		t.addPerDirector(c, []string{name, ""}, func(s *spec.Status) string { return dash(s.VirtualServers[name].State) })
-
-		servers := spec.NamesIn(c, func(s *spec.Status) map[string]spec.RealServerStatus { return s.VirtualServers[name].RealServers })
-		for _, server := range servers {
-			t.addPerDirector(c, []string{"", server}, func(s *spec.Status) string { return serverCell(s.VirtualServers[name], server) })
-		}
-	}
-	return t
-}
-
-func serverCell(service spec.VirtualServerStatus, server string) string {
-	r, exists := service.RealServers[server]
-	if !exists {
-		return "-"
-	}
-	if r.Drain != nil {
-		return serverState(r, time.Now())
-	}
-	return health(r.RealServerState) + ", " + spec.Count(r.ActiveConnections, "connection")
-}
-
 // sideBySide returns an empty table with some leading columns, and then a column of states for each director.
 func sideBySide(c spec.Cluster, leading ...string) table {
 	t := table{head: leading, states: len(leading), until: len(leading) + len(c.Directors)}
@@ -144,8 +120,8 @@ func sideBySide(c spec.Cluster, leading ...string) table {
 	return t
 }
 
-// addPerDirector adds a row with some leading cells, and then a cell for each director. An unreachable one shows "?".
-func (t *table) addPerDirector(c spec.Cluster, cells []string, cell func(*spec.Status) string) {
+// addPerDirector adds a row with some leading cells, a cell for each director, and trailing cells. An unreachable one shows "?".
+func (t *table) addPerDirector(c spec.Cluster, cells []string, cell func(*spec.Status) string, trailing ...string) {
 	for _, d := range c.Directors {
 		text := "?"
 		if d.Status != nil {
@@ -153,5 +129,5 @@ func (t *table) addPerDirector(c spec.Cluster, cells []string, cell func(*spec.S
 		}
 		cells = append(cells, text)
 	}
-	t.rows = append(t.rows, cells)
+	t.rows = append(t.rows, append(cells, trailing...))
 }

@@ -18,7 +18,7 @@ func director(name string, state spec.InstanceState, connections uint64) spec.Cl
 		VirtualServers: map[string]spec.VirtualServerStatus{"web": {
 			VirtualServerState: spec.VirtualServerState{State: spec.ServiceUp},
 			RealServers: map[string]spec.RealServerStatus{
-				"192.0.2.21:80": {RealServerState: spec.RealServerState{Healthy: true}, ActiveConnections: connections},
+				"192.0.2.21:80": {RealServerState: spec.RealServerState{Healthy: true, Weight: 1}, ActiveConnections: connections},
 			},
 		}},
 	}}
@@ -48,10 +48,10 @@ shop             -   advertised
 BGP PEER  d1  d2
 router    -   established
 
-VIRTUAL SERVER  REAL SERVER    d1                      d2
-mail                           -                       down
-web                            up                      up
-                192.0.2.21:80  healthy, 3 connections  healthy, 0 connections
+VIRTUAL SERVER  REAL SERVER    d1       d2       WEIGHT  OPEN  SHARE          TRAFFIC
+mail                           -        down
+web                            up       up
+                192.0.2.21:80  healthy  healthy  1       3     100% expected  in service
 
 VIP - (web)    d1           d2
   test client  not checked  -
@@ -59,6 +59,27 @@ VIP - (web)    d1           d2
 `
 	if diff := cmp.Diff(want, trimLines(got.String())); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)
+	}
+}
+
+func TestDrainedServerShowsItsFailureAndHowToUndo(t *testing.T) {
+	t.Parallel()
+	c := spec.Cluster{Directors: []spec.ClusterDirector{director("d1", spec.InstanceActive, 0), director("d2", spec.InstanceBackup, 0)}}
+	for _, d := range c.Directors {
+		d.Status.VirtualServers["web"].RealServers["[2001:db8::22]:80"] = spec.RealServerStatus{
+			Reason: "connection refused", Drain: &spec.DrainState{Kind: spec.DrainMaintenance},
+		}
+	}
+
+	var got strings.Builder
+	PrintCluster(Screen{Writer: &got}, c)
+	want := `[2001:db8::22]:80  unhealthy  unhealthy  0       0     0% expected    in maintenance, 0 left
+
+To undo a drain, run:
+    lvs-agent drain --undo web '[2001:db8::22]:80'
+`
+	if !strings.Contains(got.String(), want) {
+		t.Errorf("want %q in:\n%s", want, &got)
 	}
 }
 

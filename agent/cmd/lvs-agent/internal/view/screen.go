@@ -336,18 +336,15 @@ func firstPart(word string, width int) string {
 
 // stateColor returns the color of a text that begins with a state.
 func stateColor(text string) color {
-	state, more, _ := strings.Cut(text, ",")
+	state, _, _ := strings.Cut(text, ",")
 	switch state {
 	case spec.AllIsWell, spec.ServiceUp, spec.ServerHealthy, spec.Healthy.String(), string(spec.InstanceActive),
 		string(spec.AnycastAdvertised), spec.PeerEstablished:
-		if strings.Contains(more, "maintenance") {
-			return yellow
-		}
 		return green
 	case spec.ServiceDown, spec.ServiceDegraded, spec.ServerUnhealthy, spec.Unhealthy.String(), string(spec.InstanceFault),
 		string(spec.AnycastNoPeer), string(spec.AnycastWithdrawn):
 		return red
-	case leaving, string(spec.AnycastLastResort):
+	case string(spec.AnycastLastResort):
 		return yellow
 	}
 	return plain

@@ -57,15 +57,17 @@ INSTANCE                           ROUTER
 web       backup  100       -      192.0.2.12  waits for
                                                preempt_delay
 
-VIRTUAL SERVER           STATE      WEIGHT  ACTIVE  INACTIVE
+VIRTUAL SERVER             STATE      WEIGHT  OPEN  SHARE
   REAL SERVER
-    LAST CHECK
-shop-blue-frontend       up         0
-  192.0.2.21:80          healthy    100     3       0
-shop-green-frontend      down       0
-  [2001:db8:0:1::21]:    unhealthy  0       0       0
-  8080
-    status 503:  ]0;owned  [2J out of order, 故障しています
+    TRAFFIC
+shop-blue-frontend         up         0
+  192.0.2.21:80            healthy    100     3     100%
+                                                    expected
+    in service
+shop-green-frontend        down       0
+  [2001:db8:0:1::21]:8080  unhealthy  0       0     -
+    failed check: status 503: ]0;owned [2J out of order,
+    故障しています
 `
 	if diff := cmp.Diff(want, got.String()); diff != "" {
 		t.Errorf("printed (-want +got):\n%s", diff)

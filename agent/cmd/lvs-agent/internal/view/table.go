@@ -35,11 +35,14 @@ func PrintStatus(to Screen, s spec.Status, verdict *spec.Serving, now time.Time,
 	for _, kind := range spec.ObjectKinds() {
 		tables = append(tables, conditionTable(kind, s, now))
 	}
-	tables = append(tables,
-		serviceTable(s.VirtualServers, now), warningTable(&spec.VirtualServerKind.KindInfo, warnings),
+	servers := overview.RealServers(spec.Cluster{Directors: directors[:1]})
+	to.sections(append(tables, serviceTable(s.VirtualServers, servers, now)))
+	printUndrains(to, servers)
+
+	to.sections([]table{
+		warningTable(&spec.VirtualServerKind.KindInfo, warnings),
 		scriptTable(s.CheckScripts), hookTable(s.Hooks), syncTable(s.IPVSSettings), driftTable(s, now),
-	)
-	to.sections(tables)
+	})
 	printExplanations(to, c, nil, now)
 }
 
@@ -118,25 +121,6 @@ func conditionTable(kind *spec.KindInfo, s spec.Status, now time.Time) table {
 	return t
 }
 
-func serviceTable(services map[string]spec.VirtualServerStatus, now time.Time) table {
-	t := table{
-		head:   []string{"VIRTUAL SERVER", "REAL SERVER", "STATE", "WEIGHT", "ACTIVE", "INACTIVE", "LAST CHECK"},
-		states: 2,
-		until:  3,
-		noted:  true,
-		nested: true,
-	}
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		v := services[name]
-		t.add(name, "", v.State, v.LiveWeight, "", "", serviceReason(v))
-		for _, server := range slices.Sorted(maps.Keys(v.RealServers)) {
-			r := v.RealServers[server]
-			t.add("", server, serverState(r, now), r.Weight, r.ActiveConnections, r.InactiveConnections, r.Reason)
-		}
-	}
-	return t
-}
-
 func scriptTable(scripts map[string]spec.CheckScriptStatus) table {
 	t := table{head: []string{"CHECK SCRIPT", "STATE", "RUNS", "FAILURES", "LAST RUN"}, states: 1, until: 2, noted: true}
 	for _, name := range slices.Sorted(maps.Keys(scripts)) {
@@ -200,11 +184,6 @@ func instanceReason(v spec.VRRPInstanceStatus) string {
 	return v.Reason
 }
 
-// serviceReason returns why a virtual server is degraded or on standby, which fallback it uses, or else its extras.
-func serviceReason(v spec.VirtualServerStatus) string {
-	return cmp.Or(v.Reason, v.NotForwarded, v.Fallback(), v.Standby, v.Extras())
-}
-
 func ipvsVersion(s spec.Status) string {
 	switch {
 	case s.IPVS.Available:
@@ -213,41 +192,6 @@ func ipvsVersion(s spec.Status) string {
 		return "unavailable: " + s.IPVS.Reason
 	}
 	return "not needed"
-}
-
-func health(s spec.RealServerState) string {
-	switch {
-	case s.Healthy:
-		return "healthy"
-	case s.Standby:
-		return spec.ReasonStandby
-	}
-	return "unhealthy"
-}
-
-// leaving is the state of a real server that is being removed.
-const leaving = "leaving"
-
-// serverState returns the health of a real server, and why it gets no connections although it is healthy.
-func serverState(r spec.RealServerStatus, now time.Time) string {
-	state := health(r.RealServerState)
-	if r.Backup {
-		state += ", backup"
-	}
-
-	switch {
-	case r.Drain == nil:
-		return state
-	case r.Drain.Kind == spec.DrainRemoval:
-		return fmt.Sprintf(
-			leaving+", %d left, at most %s",
-			r.ConnectionsLeft,
-			max(0, r.Drain.Deadline.Sub(now)).Round(time.Second),
-		)
-	case r.ReturningClients > 0:
-		return fmt.Sprintf("%s, in maintenance, %d left, %s", state, r.ConnectionsLeft, spec.Count(r.ReturningClients, "persistent client"))
-	}
-	return fmt.Sprintf("%s, in maintenance, %d left", state, r.ConnectionsLeft)
 }
 
 func scriptState(s spec.CheckScriptState) string {

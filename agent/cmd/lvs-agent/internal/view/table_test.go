@@ -95,13 +95,16 @@ VRRP INSTANCE  WARNING
 web            two_owners: another one
 web            version: another one
 
-VIRTUAL SERVER  REAL SERVER    STATE                            WEIGHT  ACTIVE  INACTIVE  LAST CHECK
-mail                           up                               2                         not active here
-web                            up                               1
-                192.0.2.21:80  healthy                          1       3       0
-                192.0.2.22:80  unhealthy                        0       0       0         connection refused
-                192.0.2.23:80  leaving, 2 left, at most 12s     0       2       0
-                192.0.2.24:80  healthy, in maintenance, 0 left  0       0       0
+VIRTUAL SERVER  REAL SERVER    STATE      WEIGHT  OPEN  SHARE          TRAFFIC
+mail                           up         2                            not active here
+web                            up         1
+                192.0.2.21:80  healthy    1       3     100% expected  in service
+                192.0.2.22:80  unhealthy  0       0     0% expected    failed check: connection refused
+                192.0.2.23:80  healthy    0       2     0% expected    leaving, 2 left, at most 12s
+                192.0.2.24:80  healthy    0       0     0% expected    in maintenance, 0 left
+
+To undo a drain, run:
+    lvs-agent drain --undo web 192.0.2.24:80
 
 VIRTUAL SERVER  WARNING
 web             connections go in a circle
