@@ -817,9 +817,10 @@ func TestStatus_HasStatesWeightsReasonsAndCounters(t *testing.T) {
 		want := map[string]spec.VirtualServerStatus{"web": {
 			VirtualServerState: spec.VirtualServerState{State: spec.ServiceUp, LiveWeight: 3},
 			Identity:           spec.Identity{Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP},
+			Scheduler:          "wrr",
 			Traffic:            carried,
 			RealServers: map[string]spec.RealServerStatus{
-				a: {RealServerState: spec.RealServerState{Healthy: true, Weight: 3}, ActiveConnections: 5, InactiveConnections: 7, PersistentConnections: 2, Traffic: carried},
+				a: {RealServerState: spec.RealServerState{Healthy: true, Weight: 3}, ActiveConnections: 5, InactiveConnections: 7, PersistentConnections: 2, Traffic: carried, ConnectionRate: 6},
 				b: {RealServerState: spec.RealServerState{Reason: "connection refused"}},
 			},
 		}}
