@@ -98,6 +98,14 @@ func TestPageOfThousandsOfServers(t *testing.T) {
 	p.do("unfold", clickOn("#services .fold"))
 	p.until(`document.querySelector("#services .fold").ariaExpanded === "true"`)
 
+	// Rows differ in height, and those that are not drawn have only an estimate.
+	p.search(":80")
+	p.awaitText("#found", "5,000 of 5,013 servers")
+	p.until(`(scrollTo(0, scrollY + document.querySelector("#services").getBoundingClientRect().bottom - innerHeight), ` + rowNamed("10.0.49.100:80") + `)`)
+	if rows := eval[int](p, "document.querySelectorAll('#services tbody tr').length"); rows > 100 {
+		t.Errorf("%d rows of the search results are drawn", rows)
+	}
+
 	if testing.Verbose() {
 		first, later := received(t, directors[0], 10*time.Second)
 		t.Logf("an open page gets %d KB at first, and then %.1f KB a second", first>>10, float64(later)/10/1024)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/compression"
+	response "github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
@@ -27,8 +28,6 @@ const (
 	frameInterval = 150 * time.Millisecond
 	// heartbeat is the keepalive interval. The page gives up after three missed heartbeats.
 	heartbeat = 2 * time.Second
-	// heartbeatMessage is an empty comment in the event stream.
-	heartbeatMessage = ":\n\n"
 	// sendTimeout bounds one message to a slow reader.
 	sendTimeout = 10 * time.Second
 )
@@ -70,7 +69,8 @@ func (l *Live) Handler(next http.Handler) http.Handler {
 
 		account := quota.AccountOf(r.Context())
 		if !l.viewers.TryAcquire(account, 1) {
-			http.Error(w, fmt.Sprintf("%d status pages are already open: close one", maxViewers), http.StatusServiceUnavailable)
+			// The page takes 429 for rejected credentials, and 503 for an outage, which is what a proxy means by it.
+			response.Write(w, http.StatusConflict, fmt.Sprintf("%d status pages are already open: close one", maxViewers))
 			return
 		}
 		defer l.viewers.Release(account, 1)
@@ -93,8 +93,8 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 	out := &sender{body: compression.NewWriter(w, r), control: http.NewResponseController(w)}
 
 	beat := housekeeping.Next(heartbeat)
-	// The first heartbeat confirms to the page that it is authenticated.
-	if out.send(heartbeatMessage) != nil {
+	// The first heartbeat confirms to the page that it is authenticated, and sets its clock.
+	if out.send(heartbeatMessage()) != nil {
 		return
 	}
 
@@ -116,12 +116,16 @@ func (l *Live) serve(w http.ResponseWriter, r *http.Request) {
 			goroutine.Sleep(ctx, frameInterval)
 		case <-beat:
 			beat = housekeeping.Next(heartbeat)
-			if out.send(heartbeatMessage) != nil {
+			if out.send(heartbeatMessage()) != nil {
 				return
 			}
 		}
 	}
 }
+
+// heartbeatMessage returns a comment for the event stream. It has the Unix time in milliseconds, from which the page computes
+// ages, because the viewer's clock may be wrong.
+func heartbeatMessage() string { return fmt.Sprintf(":%d\n\n", time.Now().UnixMilli()) }
 
 // pageState returns the current page state, or nil before the first responses.
 func (l *Live) pageState() (*pageState, <-chan struct{}) {

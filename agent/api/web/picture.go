@@ -3,6 +3,8 @@ package web
 import (
 	"encoding/json/jsontext"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
@@ -42,11 +44,12 @@ type row struct {
 	Name    string `json:"name"`
 	// At is where a service listens, or the description of a real server.
 	At string `json:"at,omitempty"`
-	// Sign is ok, bad, warn, leave or idle. State is the same as text.
-	Sign   string `json:"sign"`
-	State  string `json:"state"`
-	Weight int    `json:"weight"`
-	Note   string `json:"note,omitempty"`
+	// Sign is ok, bad, warn, leave or idle. State is the same as text. For a real server, they are only its health.
+	Sign    string  `json:"sign"`
+	State   string  `json:"state"`
+	Traffic traffic `json:"traffic,omitzero"`
+	Weight  int     `json:"weight"`
+	Note    string  `json:"note,omitempty"`
 	// Since is when a real server entered its state, and Check the result of its last health check.
 	Since time.Time `json:"since,omitzero"`
 	Check string    `json:"check,omitempty"`
@@ -60,6 +63,16 @@ func (r row) equal(other row) bool {
 	}
 	r.Since, other.Since = r.Since.UTC(), other.Since.UTC()
 	return r == other
+}
+
+// traffic is whether a real server gets new clients, or how many servers of a service do.
+type traffic struct {
+	// Sign is empty for a service.
+	Sign string `json:"sign,omitempty"`
+	Text string `json:"text"`
+	// Since is when a drain began, in UTC, and Undo is the command that ends it.
+	Since time.Time `json:"since,omitzero"`
+	Undo  string    `json:"undo,omitempty"`
 }
 
 // progress is the progress of a drain.
@@ -82,8 +95,9 @@ func draw(c spec.Cluster, memo *history, now time.Time) *pageState {
 	p.part("events", events(c))
 
 	memo.begin(now)
-	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers }) {
-		p.addService(c, name, memo)
+	servers := overview.RealServers(c)
+	for _, name := range slices.Sorted(maps.Keys(servers)) {
+		p.addService(c, name, servers[name], memo)
 	}
 	memo.end()
 	return p

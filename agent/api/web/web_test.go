@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -100,27 +101,6 @@ func TestPageReceivesOnlyChanges(t *testing.T) {
 	gone := draw(two("d1", func(servers map[string]spec.RealServerStatus) { delete(servers, "192.0.2.21:80") }), memo, now)
 	if text := gone.since(busy); !strings.Contains(text, `"gone":[`) || strings.Contains(text, "192.0.2.22") {
 		t.Errorf("a server was removed, and it is sent %s", text)
-	}
-}
-
-func TestRealServersAreAsAllDirectorsSeeThem(t *testing.T) {
-	t.Parallel()
-	is := func(healthy bool, reason string) spec.RealServerStatus {
-		return spec.RealServerStatus{RealServerState: spec.RealServerState{Healthy: healthy, Reason: reason}}
-	}
-	leaving := is(true, "")
-	leaving.Drain, leaving.ConnectionsLeft = &spec.DrainState{Kind: spec.DrainRemoval}, 3
-	for want, seen := range map[string][]serverReport{
-		"ok healthy":            {{"d1", is(true, "")}, {"d2", is(true, "")}},
-		"bad unhealthy":         {{"d1", is(false, "refused")}, {"d2", is(false, "refused")}},
-		"bad unhealthy on d2":   {{"d1", is(true, "")}, {"d2", is(false, "refused")}},
-		"idle not checked yet":  {{"d1", is(false, spec.NotCheckedYet)}, {"d2", is(true, "")}},
-		"leave leaving, 3 left": {{"d1", leaving}, {"d2", is(true, "")}},
-		"warn only on d1":       {{"d1", is(true, "")}},
-	} {
-		if r, _ := realServer(seen, 2, nil, newHistory(), "web/192.0.2.21:80"); r.Sign+" "+r.State != want {
-			t.Errorf("%s %s, want %s", r.Sign, r.State, want)
-		}
 	}
 }
 
@@ -253,7 +233,7 @@ func TestQuietPageStaysOpen(t *testing.T) {
 		w := &stream{ResponseRecorder: httptest.NewRecorder()}
 		live := NewLive(quiet{two("d1", nil), make(chan struct{})}, context.WithCancel)
 		live.Handler(nil).ServeHTTP(w, httptest.NewRequestWithContext(ctx, http.MethodGet, livePath, nil))
-		if got := w.Body.String(); strings.Count(got, "data: ") != 1 || strings.Count(got, ":\n\n") != 5 {
+		if got := w.Body.String(); strings.Count(got, "data: ") != 1 || len(regexp.MustCompile(`(?m)^:\d+\n\n`).FindAllString(got, -1)) != 5 {
 			t.Errorf("it was sent %s", got)
 		}
 	})

@@ -33,29 +33,7 @@ export function sign(kind) {
 /** state returns a sign with its words. */
 export const state = (kind, text) => make("span", "is", sign(kind), make("span", "", text));
 
-const units = [["d", 86400], ["h", 3600], ["min", 60]];
-
-/** age returns how long ago a time was. The element keeps itself up to date. */
-export const age = (time) => clock(time, "");
-
-/** remaining is age for a time in the future. */
-export const remaining = (time) => clock(time, "future");
-
-function clock(time, className) {
-  const element = make("time", className);
-  element.dateTime = time;
-  element.title = new Date(time).toLocaleString();
-  tell(element);
-  return element;
-}
-
-function tell(element) {
-  const future = element.className === "future";
-  const elapsed = Math.round((Date.now() - Date.parse(element.dateTime)) / 1000);
-  const seconds = Math.max(0, future ? -elapsed : elapsed);
-  const [unit, length] = units.find(([, length]) => seconds >= length) ?? ["s", 1];
-  const text = `${(future ? Math.ceil : Math.floor)(seconds / length)} ${unit}`;
+/** setText leaves an unchanged text alone, so that it stays selected and a screen reader does not repeat it. */
+export function setText(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
-
-setInterval(() => document.querySelectorAll("time").forEach(tell), 1000);

@@ -1,6 +1,7 @@
 // The table of VIPs. The details of a VRRP instance unfold below its row.
 
-import { age, make, name, remaining, state } from "./dom.js";
+import { age, remaining } from "./clock.js";
+import { make, name, state } from "./dom.js";
 
 const body = document.querySelector("#addresses > tbody");
 const more = document.querySelector("#more");
@@ -16,6 +17,8 @@ let listsAll = false;
 more.addEventListener("click", () => {
   listsAll = true;
   addresses(latest);
+  // The button is gone, so the keyboard continues where the list has grown.
+  body.querySelectorAll(".fold")[listed]?.focus();
 });
 
 /** addresses draws the table, and keeps the keyboard's focus. */
