@@ -385,6 +385,9 @@ func TestPageShowsLiveChanges(t *testing.T) {
 	p.awaitText("#events", "frontend: backup -> active")
 	p.scheme("dark")
 	p.until(`document.querySelector("#services td.connections").textContent !== "0"`)
+	if texts := eval[string](p, cutOff); texts != "" {
+		t.Errorf("with traffic, these are cut off:\n%s", texts)
+	}
 	p.screenshot("failover")
 
 	p.resize(390, 844)
