@@ -37,7 +37,7 @@ func findExposedPorts(d *Director, list listening) (all spec.Warnings, _ error) 
 	}
 	rules, err := d.firewall()
 	if err != nil {
-		return nil, nil // firewall_closed reports it
+		return nil, err
 	}
 
 	services, isBalanced := d.Desired.IndexServices(), map[netip.Addr]bool{}
