@@ -64,6 +64,12 @@ func TestAdditionalPortsShareServersAndPersistence(t *testing.T) {
 	if output, _ := s.command(t, s.D1, "status"); !strings.Contains(output, "also ports 30000-31000") {
 		t.Errorf("status omits the ports:\n%s", output)
 	}
+	for name, address := range map[string]netip.Addr{"v4": vip, "v6": vip6} {
+		output, err := s.command(t, s.D1, "connections", "--virtual-server", name, "--state", "template")
+		if err != nil || !strings.Contains(output, netip.AddrPortFrom(address, 0).String()) {
+			t.Errorf("the persistence templates of %s lack the VIP (%v):\n%s", name, err, output)
+		}
+	}
 	failBack := s.failOver(t, vip, vip6)
 	talk(t, "after a failover", 1, links...)
 	clients[vip][0], clients[vip][1] = clients[vip][1], clients[vip][0] // round robin alone would swap their servers
