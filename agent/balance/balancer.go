@@ -81,6 +81,8 @@ type Config struct {
 	ExpiresTemplates func() bool
 	// Flows counts the UDP flows of a real server in the connection table, if that is small enough to read.
 	Flows func(spec.ServerKey) (n uint64, known bool)
+	// ProbeTemplates counts the persistence templates of a real server that belong to the probes of directors.
+	ProbeTemplates func(spec.ServerKey) uint64
 	// PrepareReset is called before the kernel removes fenced servers and expires their connections, and reset afterward.
 	PrepareReset func(removals []ipvs.Op) (reset func())
 
@@ -113,6 +115,7 @@ type Balancer struct {
 	expiresConnections func() bool
 	expiresTemplates   func() bool
 	flows              flowCounter
+	probeTemplates     func(spec.ServerKey) uint64
 	overloads          overloads
 	prepareReset       func([]ipvs.Op) func()
 	expiring           func(remove func())
@@ -186,6 +189,7 @@ func New(c Config) *Balancer {
 		expiresConnections: c.EndsConnections,
 		expiresTemplates:   c.ExpiresTemplates,
 		flows:              c.Flows,
+		probeTemplates:     c.ProbeTemplates,
 		prepareReset:       c.PrepareReset,
 		expiring:           c.Expiring,
 		barred:             c.Barred,

@@ -110,6 +110,17 @@ func (flows flowCounter) left(v spec.VirtualServer, key spec.ServerKey, c ipvs.C
 	return active
 }
 
+// maxProbeTemplates is more than directors leave on a server. A higher count has real clients, so it needs no scan of the table.
+const maxProbeTemplates = 8
+
+// withoutProbes returns how many of a server's persistence templates belong to clients. That of a witness never expires.
+func (b *Balancer) withoutProbes(key spec.ServerKey, templates uint64) uint64 {
+	if templates > maxProbeTemplates {
+		return templates
+	}
+	return templates - min(templates, b.probeTemplates(key))
+}
+
 // drainingServices returns the services with real servers that are being removed.
 func drainingServices(desired spec.Desired) []ipvs.ServiceKey {
 	var services []ipvs.ServiceKey

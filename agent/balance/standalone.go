@@ -27,6 +27,7 @@ func Standalone(k Kernel, checks Checks, ledger Ledger, log *slog.Logger) Config
 		Modules:          func() (ipvs.Modules, error) { return nil, nil },
 		EndsConnections:  func() bool { return false },
 		ExpiresTemplates: func() bool { return false },
+		ProbeTemplates:   func(spec.ServerKey) uint64 { return 0 },
 		Flows:            func(spec.ServerKey) (uint64, bool) { return 0, false },
 		PrepareReset:     func([]ipvs.Op) func() { return func() {} },
 		Expiring:         func(remove func()) { remove() },

@@ -270,7 +270,7 @@ func (b *Balancer) serviceStatuses(desired spec.Desired, seen observation) map[s
 			key := spec.ServerKey{VirtualServer: name, Address: address}
 			server.ConnectionsLeft = b.flows.left(v, key, seen.stats[KeyOf(v)].Destinations[address].Connections)
 			if !d.Removes() && server.PersistentConnections > 0 && !b.expiresTemplates() {
-				server.ReturningClients = server.PersistentConnections
+				server.ReturningClients = b.withoutProbes(key, server.PersistentConnections)
 			}
 			service.RealServers[address.String()] = server
 		}

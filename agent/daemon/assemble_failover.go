@@ -444,9 +444,9 @@ func (a *assembler) newProber() *witness.Prober {
 		Remember:     s.Witness.Remember,
 		Disconnected: s.Reach.Disconnected,
 		Election:     s.Engine.Election,
-		Instance: func(name string) spec.VRRPInstanceState {
+		Instance: func(name string) spec.VRRPInstanceStatus {
 			status, _ := s.Engine.InstanceStatus(name) // an instance that does not run has no active router
-			return status.VRRPInstanceState
+			return status
 		},
 		States: func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
 		Carrier: func(iface string) error {

@@ -28,13 +28,13 @@ type WitnessRequest struct {
 type WitnessReport struct {
 	Results map[netip.AddrPort]Handshakes `json:"results" doc:"by endpoint"`
 	UDP     bool                          `json:"udp,omitempty" doc:"the results are those of UDP queries"`
+	Adverts map[string]uint64             `json:"adverts,omitempty" doc:"adverts_received of the endpoints' VRRP instances in which this director is a backup"`
 }
 
 // Handshakes is the result of a series of TCP handshakes, which stops at the first failure, or of one UDP query.
 type Handshakes struct {
 	Outcome  HandshakeOutcome `json:"outcome" enum:"answered,refused,silent,unusable" doc:"of the last handshake; unusable if this director cannot be a witness for the endpoint"`
 	Answered int              `json:"answered" doc:"number of handshakes that got a SYN-ACK"`
-	Lost     int              `json:"lost,omitempty" doc:"of a single handshake that was answered: number of earlier SYNs that were not"`
 	Client   netip.AddrPort   `json:"client,omitzero" doc:"source of the handshakes"`
 	Reason   string           `json:"reason,omitempty" doc:"why it is unusable, or what has refused a query"`
 	OneWay   bool             `json:"one_way,omitempty" doc:"a nat server responded directly, so the return path of routed clients was not tested"`

@@ -118,6 +118,12 @@ func (o Observed) PathChanged(object spec.Subject, from, to spec.Answer) {
 	}
 }
 
+// AdvertsSent implements witness.Director.
+func (o Observed) AdvertsSent(instance string) uint64 {
+	status, _ := o.Engine.InstanceStatus(instance) // one that does not run has sent none
+	return status.AdvertsSent
+}
+
 // LossChanged implements witness.Director.
 func (o Observed) LossChanged() { o.Wake(StatusChanged) }
 

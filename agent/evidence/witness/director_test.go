@@ -49,6 +49,9 @@ type fakeDirector struct {
 	others                             int
 	load, scheduled                    uint64
 
+	// received returns the adverts that the witnesses have received. It may be nil.
+	received func() uint64
+
 	asked     map[netip.AddrPort]int
 	suspected int
 }
@@ -74,6 +77,7 @@ func (f *fakeDirector) Partners() spec.Partners                          { defer
 func (f *fakeDirector) Excuses(spec.Subject) bool                        { defer f.lock()(); return f.excused }
 func (f *fakeDirector) LeavesQuiesced() bool                             { defer f.lock()(); return f.leaves }
 func (f *fakeDirector) Suspect(spec.Subject)                             { defer f.lock()(); f.suspected++ }
+func (*fakeDirector) AdvertsSent(string) uint64                          { return uint64(time.Now().Unix()) }
 func (*fakeDirector) LossChanged()                                       {}
 func (*fakeDirector) PathChanged(spec.Subject, spec.Answer, spec.Answer) {}
 
@@ -89,6 +93,9 @@ func (f *fakeDirector) Ask(_ context.Context, partner string, r spec.WitnessRequ
 	f.Lock()
 	result, reachable := f.results[partner]
 	report := spec.WitnessReport{Results: map[netip.AddrPort]spec.Handshakes{}}
+	if f.received != nil {
+		report.Adverts = map[string]uint64{"vi": f.received()}
+	}
 	if r.UDP && f.udp.Outcome != "" {
 		result, report.UDP = f.udp, true
 	}

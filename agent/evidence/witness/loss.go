@@ -1,146 +1,130 @@
 package witness
 
 import (
-	"context"
 	"fmt"
-	"net/netip"
+	"maps"
 	"slices"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
-	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// The weights of a loss score. It rises if more than one SYN in seven is lost, which takes a link that loses about 7 % in each
-// direction. With 1 %, a false alarm is months away. Silence lowers it, because that is the sign of an outage or a rate limit.
+// A loss score rises by lostWeight for each lost advert, and falls by 1 for each one sent, so it grows above about 7 % loss.
+// With 1 %, a false alarm is many months away.
 const (
-	lostSYN, cleanHandshake, silentHandshake = 6, -1, -3
+	lostWeight                       = 14
+	raiseScore, maxScore, clearScore = 60, 80, 30
 
-	raiseScore, maxScore, clearScore = 42, 60, 20
-	// lastingLoss is how long the losses have to continue.
-	lastingLoss = 20 * time.Second
-	// samplePause is the time between additional probes. The periodic ones alone would need minutes.
-	samplePause = 750 * time.Millisecond
+	// A sample counts as at most sampleAdverts, so that a short advertisement interval does not make a short loss weigh more.
+	sampleAdverts, minSampleAdverts = 5, 4
+	minSampleTime                   = 4 * time.Second
+	// maxRise keeps a stall from raising the alarm, even if it spans two samples.
+	maxRise = 2 * lostWeight
+	// lossExpiry ends an alarm that no witness confirms.
+	lossExpiry = 30 * time.Second
 )
 
-// loss is the evidence that the probes of an endpoint lose packets. It informs only the status, never a path.
+// advertCount is how many adverts of an instance this director has sent, and a witness has received.
+type advertCount struct {
+	at             time.Time
+	sent, received uint64
+}
+
+// loss is the evidence that a witness misses some adverts. Unlike SYNs, those meet no rate limit, and counting them adds no load.
 type loss struct {
-	score int
-	// since is when the score was last 0, and witness has made the last probe.
-	since   time.Time
-	witness string
-	// sampling means that additional probes are due.
-	sampling bool
+	// begin is the start of the current sample, and reported the time of the last count.
+	begin    advertCount
+	reported time.Time
+	score    float64
 	alarm    bool
 }
 
-// add takes in a probe, and reports whether that raises or clears the alarm.
-func (l *loss) add(witness string, seen spec.Handshakes, now time.Time) (changed bool) {
-	if l.score == 0 {
-		l.since = now
+// lossKey names the way from an instance to a witness.
+type lossKey struct{ instance, witness string }
+
+func (l *loss) add(now advertCount, interval time.Duration) {
+	begin, isStale := l.begin, now.at.Sub(l.reported) > lossExpiry
+	l.reported = now.at
+	if restarted := now.sent < begin.sent || now.received < begin.received; restarted || isStale {
+		*l = loss{begin: now, reported: now.at}
+		return
 	}
 
-	isAnswered := seen.Outcome == spec.HandshakeAnswered
-	switch {
-	case seen.Lost > 0:
-		l.score += seen.Lost * lostSYN
-	case isAnswered:
-		l.score += cleanHandshake
-	default:
-		l.score += silentHandshake
+	// With unicast, each peer's copy counts as sent.
+	elapsed := now.at.Sub(begin.at)
+	expected := min(float64(now.sent-begin.sent), float64(elapsed)/float64(interval))
+	if elapsed < minSampleTime || expected < minSampleAdverts {
+		return
 	}
-	l.score = min(max(l.score, 0), maxScore)
+	l.begin = now
 
-	// More probes would keep a rate limit exhausted, so they wait for a periodic one to succeed.
-	l.witness, l.sampling = witness, isAnswered && l.score > 0
+	// An advert in flight is missing from one sample, and makes up for that in the next.
+	lost := expected - float64(now.received-begin.received)
+	if now.received == begin.received {
+		lost = 0 // blocked adverts have their own warning
+	}
+	rise := (lostWeight*lost - expected) * min(1, sampleAdverts/expected)
 
-	was := l.alarm
-	begins := seen.Lost > 0 && l.score >= raiseScore && now.Sub(l.since) >= lastingLoss
-	l.alarm = begins || was && l.score > clearScore
-	return l.alarm != was
+	l.score = min(max(l.score+min(rise, maxRise), 0), maxScore)
+	l.alarm = l.score >= raiseScore || l.alarm && l.score > clearScore
 }
 
-// noteLoss records a probe of an endpoint that this director still holds.
-func (w *Witness) noteLoss(s socket, witness string, seen spec.Handshakes) {
-	// A rule in this host's firewall may drop a SYN on purpose.
-	if seen.Lost > 0 {
-		if fate, _ := w.Firewall(s.protocol(), seen.Client, s.endpoint); fate != firewall.Passes {
-			seen.Lost = 0
-		}
+// noteAdverts compares the adverts that a witness has received, by instance, with those that this director has sent.
+func (w *Witness) noteAdverts(witness string, received map[string]uint64) {
+	instances, changed := w.director.Running().VRRPInstances, false
+	for name, n := range received {
+		count := advertCount{at: time.Now(), sent: w.director.AdvertsSent(name), received: n}
+		key := lossKey{name, witness}
+
+		w.mu.Lock()
+		l := w.losses[key]
+		had := l.alarm
+		l.add(count, time.Duration(instances[name].AdvertisementInterval))
+		w.losses[key], changed = l, changed || l.alarm != had
+		w.mu.Unlock()
 	}
 
-	var changed, sampling bool
-	w.mu.Lock()
-	if r := w.records[s]; r != nil && r.probed {
-		changed, sampling = r.loss.add(witness, seen, time.Now()), r.loss.sampling
-	}
-	w.mu.Unlock()
-
-	if sampling {
-		goroutine.Wake(w.lossSuspected)
-	}
 	if changed {
 		w.director.LossChanged()
 	}
 }
 
-// sampleLosses probes the endpoints that have lost SYNs more often, until the context is done.
-func (w *Witness) sampleLosses(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-w.lossSuspected:
-		}
-		if !goroutine.Sleep(ctx, samplePause) {
-			return
-		}
+// forgetLosses drops what no witness has reported for a while, or concerns an instance that is no longer active.
+func (w *Witness) forgetLosses() {
+	states, changed := w.director.States(), false
 
-		for witness, endpoints := range w.samplesDue() {
-			resultOf := w.query(ctx, witness, spec.WitnessRequest{Endpoints: endpoints, Handshakes: 1}, true)
-			for _, endpoint := range endpoints {
-				w.noteLoss(socket{endpoint: endpoint}, witness, resultOf(endpoint))
-			}
-		}
-	}
-}
-
-// samplesDue returns the endpoints that get an additional probe, by witness.
-func (w *Witness) samplesDue() map[string][]netip.AddrPort {
 	w.mu.Lock()
-	defer w.mu.Unlock()
+	maps.DeleteFunc(w.losses, func(key lossKey, l loss) bool {
+		isOver := states[key.instance] != spec.InstanceActive || time.Since(l.reported) > lossExpiry
+		changed = changed || isOver && l.alarm
+		return isOver
+	})
+	w.mu.Unlock()
 
-	due := map[string][]netip.AddrPort{}
-	for s, r := range w.records {
-		if by := r.loss.witness; r.loss.sampling && !r.pace.isSlowed() && len(due[by]) < spec.MaxWitnessEndpoints {
-			due[by] = append(due[by], s.endpoint)
-		}
+	if changed {
+		w.director.LossChanged()
 	}
-	return due
 }
 
-// LossWarnings returns one warning if the probes of any endpoint keep losing packets, because they usually share a link.
+// LossWarnings returns one warning if a witness keeps missing the adverts of any instance, because they usually share a link.
 func (w *Witness) LossWarnings() spec.Warnings {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	var lossy []netip.AddrPort
-	for s, r := range w.records {
-		if r.loss.alarm {
-			lossy = append(lossy, s.endpoint)
+	var messages []string
+	for key, l := range w.losses {
+		if l.alarm {
+			messages = append(messages, fmt.Sprintf("the adverts of VRRP instance %s keep getting lost on the way to %s. Unless only "+
+				"the link of %[2]s is at fault, clients lose packets too", key.instance, key.witness))
 		}
 	}
-	if len(lossy) == 0 {
+	if len(messages) == 0 {
 		return nil
 	}
 
-	first := slices.MinFunc(lossy, netip.AddrPort.Compare)
-	witness := w.records[socket{endpoint: first}].loss.witness
 	return spec.Warnings{{
-		Code: spec.WarningPacketLoss,
-		Message: fmt.Sprintf("test connections from %s to %s keep losing packets. Unless only the link of %[1]s is at fault, "+
-			"clients lose packets too", witness, first),
-		Fix: "look for errors and drops on the interfaces and switch ports of both directors, and of any real servers",
+		Code:    spec.WarningPacketLoss,
+		Message: slices.Min(messages),
+		Fix:     "look for errors and drops on the interfaces and switch ports of both directors",
 	}}
 }

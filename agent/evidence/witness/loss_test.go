@@ -2,63 +2,40 @@ package witness
 
 import (
 	"math/rand/v2"
-	"net/netip"
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
-var repeated = spec.Handshakes{Outcome: spec.HandshakeAnswered, Answered: 1, Lost: 1, Client: client}
-
-// network decides whether a SYN at some time gets a response.
-type network func(at time.Duration) bool
-
-func losing(rate float64, crossings int, random *rand.Rand) network {
-	return func(time.Duration) bool {
-		for range crossings {
-			if random.Float64() < rate {
-				return false
-			}
-		}
-		return true
-	}
+// advertPath describes the way from an instance to a witness.
+type advertPath struct {
+	interval time.Duration
+	// copies is the number of unicast peers.
+	copies uint64
+	drops  func(at time.Duration) bool
 }
 
-// limiting is a token bucket that already is empty.
-func limiting(perMinute float64) network {
-	var tokens float64
-	var last time.Duration
-	return func(at time.Duration) bool {
-		tokens, last = min(5, tokens+(at-last).Minutes()*perMinute), at
-		if tokens < 1 {
-			return false
-		}
-		tokens--
-		return true
-	}
+func losing(rate float64, seed uint64) func(time.Duration) bool {
+	random := rand.New(rand.NewPCG(seed, 0))
+	return func(time.Duration) bool { return random.Float64() < rate }
 }
 
-// timeToAlarm probes as a witness does, and returns when the alarm is raised.
-func timeToAlarm(responds network, limit time.Duration) (_ time.Duration, raised bool) {
+func (p advertPath) timeToAlarm(limit time.Duration) (_ time.Duration, raised bool) {
 	var l loss
-	for at, periodic := time.Duration(0), period; at < limit; {
-		seen := silent
-		for lost := range 3 {
-			if responds(at + time.Duration(lost)*spec.HandshakeTimeout/3) {
-				seen = spec.Handshakes{Outcome: spec.HandshakeAnswered, Lost: lost}
-				break
+	var count advertCount
+	for at, next := time.Duration(0), time.Duration(0); at < limit; at += period {
+		for ; next < at; next += p.interval {
+			count.sent += p.copies
+			if !p.drops(next) {
+				count.received++
 			}
 		}
-		if l.add("d2", seen, time.Time{}.Add(at)) {
-			return at, true
-		}
 
-		at += samplePause + spec.HandshakeTimeout/2
-		if !l.sampling || at >= periodic {
-			at, periodic = periodic, periodic+period
+		count.at = time.Unix(0, 0).Add(at)
+		if l.add(count, p.interval); l.alarm {
+			return at, true
 		}
 	}
 	return limit, false
@@ -66,80 +43,75 @@ func timeToAlarm(responds network, limit time.Duration) (_ time.Duration, raised
 
 func TestLastingLossIsUsuallyReportedWithinAMinute(t *testing.T) {
 	t.Parallel()
-	for _, rate := range []float64{0.2, 0.3} {
+	for _, interval := range []time.Duration{100 * time.Millisecond, time.Second} {
 		var inTime int
 		for seed := range uint64(200) {
-			took, raised := timeToAlarm(losing(rate, 2, rand.New(rand.NewPCG(seed, 0))), 5*time.Minute)
-			if !raised || took < lastingLoss {
-				t.Fatalf("loss %v, seed %d: raised is %t after %s", rate, seed, raised, took)
+			took, raised := advertPath{interval, 1, losing(0.2, seed)}.timeToAlarm(5 * time.Minute)
+			if !raised {
+				t.Fatalf("interval %s, seed %d: no alarm", interval, seed)
 			}
 			if took <= time.Minute {
 				inTime++
 			}
 		}
 		if inTime < 180 {
-			t.Errorf("loss %v: %d of 200 alarms within a minute", rate, inTime)
+			t.Errorf("interval %s: %d of 200 alarms within a minute", interval, inTime)
 		}
 	}
 }
 
 func TestHarmlessLossRaisesNoAlarmInAWeek(t *testing.T) {
 	t.Parallel()
-	random := rand.New(rand.NewPCG(1, 0))
-	heavy := losing(0.5, 2, random)
+	stalls := func(at time.Duration) bool { return (at+2*time.Second)%(10*time.Minute) < 5*time.Second }
 
-	for name, responds := range map[string]network{
-		"1 % with nat":       losing(0.01, 4, random),
-		"5 s every 10 min":   func(at time.Duration) bool { return at%(10*time.Minute) > 5*time.Second || heavy(at) },
-		"10 SYNs per minute": limiting(10),
-		"20 SYNs per minute": limiting(20),
-		"30 SYNs per minute": limiting(30),
-		"60 SYNs per minute": limiting(60),
+	for name, path := range map[string]advertPath{
+		"1 %":                       {time.Second, 1, losing(0.01, 1)},
+		"1 % of frequent adverts":   {100 * time.Millisecond, 1, losing(0.01, 1)},
+		"1 % with three peers":      {time.Second, 3, losing(0.01, 1)},
+		"5 s every 10 min":          {100 * time.Millisecond, 1, stalls},
+		"blocked, and a long pause": {10 * time.Second, 1, losing(1, 1)},
 	} {
-		if took, raised := timeToAlarm(responds, 7*24*time.Hour); raised {
+		if took, raised := path.timeToAlarm(7 * 24 * time.Hour); raised {
 			t.Errorf("%s: an alarm after %s", name, took)
 		}
 	}
 }
 
-func TestLossIsAWarningThatLeavesThePathAlone(t *testing.T) {
+func TestLossIsAWarningThatAddsNoProbeAndLeavesThePathAlone(t *testing.T) {
 	f := newDirector(st.State())
 	run(t, f, func(t *testing.T, w *Witness) {
-		f.after(15*time.Second, func() { f.results["d2"] = repeated })
+		var count float64
+		receiving := func(share float64) func() {
+			return func() { f.received = func() uint64 { count += share * period.Seconds(); return uint64(count) } }
+		}
+
+		f.after(10*time.Second, receiving(0.6))
 		if got := w.LossWarnings(); len(got) > 0 {
 			t.Errorf("a short loss has %v", got)
 		}
 
-		f.after(15*time.Second, func() {})
+		f.after(10*period, func() { clear(f.asked) })
 		if got := w.LossWarnings(); len(got) != 1 || got[0].Code != spec.WarningPacketLoss || w.Path(web).Reason != spec.ReasonWitnessed {
 			t.Errorf("a lasting loss has the warnings %v and the path %v", got, w.Path(web))
 		}
-
-		f.after(time.Minute, func() { f.results["d2"] = answered })
-		f.after(10*period, func() { clear(f.asked) })
-		if got := w.LossWarnings(); len(got) > 0 || f.asked[endpoint] != 10 {
-			t.Errorf("after the repair, there are %d probes in 10 periods, and the warnings %v", f.asked[endpoint], got)
+		if f.asked[endpoint] != 10 {
+			t.Errorf("%d probes in 10 periods", f.asked[endpoint])
 		}
 
-		f.after(time.Minute, func() { f.results["d2"] = repeated })
-		f.after(period, func() { f.backup = true })
-		if got := w.LossWarnings(); len(got) > 0 {
-			t.Errorf("a backup has %v", got)
-		}
-	})
-}
-
-func TestSYNsThatTheFirewallMayDropAreNoLoss(t *testing.T) {
-	f := newDirector(st.State())
-	run(t, f, func(t *testing.T, w *Witness) {
-		f.after(time.Minute, func() {
-			f.results["d2"] = repeated
-			w.Firewall = func(spec.Protocol, netip.AddrPort, netip.AddrPort) (_, _ firewall.Fate) {
-				return firewall.MayDrop, firewall.MayDrop
+		for _, end := range []struct {
+			name   string
+			change func()
+		}{
+			{"a repair", receiving(1)},
+			{"a witness without counters", func() { f.received = nil }},
+			{"a failover", func() { f.backup = true }},
+		} {
+			f.after(time.Minute, receiving(0.6))
+			before := w.LossWarnings()
+			f.after(2*time.Minute, end.change)
+			if after := w.LossWarnings(); len(before) != 1 || len(after) > 0 {
+				t.Errorf("before %s: %v, and after it: %v", end.name, before, after)
 			}
-		})
-		if got := w.LossWarnings(); len(got) > 0 {
-			t.Errorf("got %v", got)
 		}
 	})
 }

@@ -35,8 +35,8 @@ type Prober struct {
 	// Visit is that of vipprobe.Prober. It is nil on a host without packet sockets, which can only make Handshakes: it sends no
 	// UDP query, and no probe to a VIP that it has itself.
 	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
-	// Instance returns the state of a VRRP instance.
-	Instance func(name string) spec.VRRPInstanceState
+	// Instance returns the status of a VRRP instance.
+	Instance func(name string) spec.VRRPInstanceStatus
 	// Election is that of vrrp.Engine.
 	Election func(context.Context) (spec.Election, error)
 	// Remember is that of Witness.
@@ -101,8 +101,21 @@ func (p *Prober) Probe(ctx context.Context, r spec.WitnessRequest) spec.WitnessR
 	for i, endpoint := range r.Endpoints {
 		report.Results[endpoint] = results[i]
 	}
+	report.Adverts = p.advertsReceived(r.Endpoints, homes)
 	p.Remember(r, report)
 	return report
+}
+
+// advertsReceived returns the counters of the endpoints' instances. Only a backup expects adverts.
+func (p *Prober) advertsReceived(endpoints []netip.AddrPort, homes map[netip.Addr]home) map[string]uint64 {
+	received := map[string]uint64{}
+	for _, endpoint := range endpoints {
+		name := homes[endpoint.Addr()].instance
+		if status := p.Instance(name); status.State == spec.InstanceBackup {
+			received[name] = status.AdvertsReceived
+		}
+	}
+	return received
 }
 
 // discountSilence makes the missing responses unusable that this director's own link explains, and marks those that it may

@@ -18,7 +18,7 @@ func newProber() *Prober {
 	return &Prober{
 		Enabled: func() bool { return true }, Carrier: func(string) error { return nil }, Addresses: func() []netip.Addr { return nil },
 		Election:   func(context.Context) (spec.Election, error) { return spec.Election{}, nil },
-		Instance:   func(string) spec.VRRPInstanceState { return spec.VRRPInstanceState{} },
+		Instance:   func(string) spec.VRRPInstanceStatus { return spec.VRRPInstanceStatus{} },
 		Remember:   func(spec.WitnessRequest, spec.WitnessReport) {},
 		States:     func() (stored, running spec.Desired) { return st.State(), st.State() },
 		Handshakes: func(context.Context, netip.AddrPort, int, map[netip.Addr]bool) spec.Handshakes { return answered },
@@ -87,8 +87,8 @@ func TestProberDoubtsItsLinkOnlyIfNothingArrives(t *testing.T) {
 	} {
 		p := newProber()
 		p.Disconnected = func(context.Context, string, netip.Addr) (bool, bool) { return false, false }
-		p.Instance = func(string) spec.VRRPInstanceState {
-			return spec.VRRPInstanceState{ActiveRouter: st.VIP(11).String()}
+		p.Instance = func(string) spec.VRRPInstanceStatus {
+			return spec.VRRPInstanceStatus{VRRPInstanceState: spec.VRRPInstanceState{ActiveRouter: st.VIP(11).String()}}
 		}
 		p.Election = func(context.Context) (spec.Election, error) {
 			return spec.Election{Instances: map[string]spec.ElectionState{"vi": {AdvertOverdue: test.advertOverdue}}}, nil

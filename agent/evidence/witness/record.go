@@ -136,7 +136,6 @@ type record struct {
 	history
 	path spec.Answer
 	pace pace
-	loss loss
 	// probed means that a round has ended since this director took the VIP.
 	probed bool
 	// wantsTrace is that of the last observation.

@@ -170,7 +170,9 @@ func TestControlGoesOnlyToConfiguredPortsOfTheActiveRouter(t *testing.T) {
 			sent = append(sent, to)
 			return refused
 		}
-		p.Instance = func(string) spec.VRRPInstanceState { return spec.VRRPInstanceState{ActiveRouter: "192.0.2.11"} }
+		p.Instance = func(string) spec.VRRPInstanceStatus {
+			return spec.VRRPInstanceStatus{VRRPInstanceState: spec.VRRPInstanceState{ActiveRouter: "192.0.2.11"}}
+		}
 
 		p.Probe(t.Context(), spec.WitnessRequest{Endpoints: []netip.AddrPort{netip.MustParseAddrPort(to)}, Handshakes: 1, Control: true})
 		if got := spec.Join(sent, " "); got != want {

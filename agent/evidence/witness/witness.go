@@ -49,6 +49,8 @@ type Director interface {
 	Suspect(spec.Subject)
 	// PathChanged reports a new result of Path.
 	PathChanged(object spec.Subject, from, to spec.Answer)
+	// AdvertsSent returns that counter of a VRRP instance.
+	AdvertsSent(instance string) uint64
 	// LossChanged reports a new result of LossWarnings.
 	LossChanged()
 }
@@ -73,8 +75,6 @@ type Witness struct {
 	balances bool
 	wake     chan struct{}
 	probes   atomic.Uint64
-	// lossSuspected wakes sampleLosses.
-	lossSuspected chan struct{}
 
 	// cursor is the last endpoint of the previous round. It belongs to Run.
 	cursor netip.AddrPort
@@ -89,6 +89,7 @@ type Witness struct {
 	paths   map[spec.Subject]spec.Answer
 	// absent has the partners whose last request failed, with the reason.
 	absent map[string]string
+	losses map[lossKey]loss
 }
 
 // New returns a Witness that knows nothing yet.
@@ -100,8 +101,7 @@ func New(d Director, enabled func() bool, balances bool) *Witness {
 		wake:     make(chan struct{}, 1),
 		records:  map[socket]*record{},
 		absent:   map[string]string{},
-
-		lossSuspected: make(chan struct{}, 1),
+		losses:   map[lossKey]loss{},
 	}
 }
 
@@ -122,14 +122,11 @@ func (w *Witness) Trigger() {
 
 // Run works until the context is done. It sleeps while this director holds nothing.
 func (w *Witness) Run(ctx context.Context) error {
-	var sampler sync.WaitGroup
-	defer sampler.Wait()
-	sampler.Go(func() { w.sampleLosses(ctx) })
-
 	for {
 		began := time.Now()
 		targets := w.targets(w.director.Running())
 		w.forget(targets)
+		w.forgetLosses()
 		w.round(ctx, w.nextBatch(targets), 1)
 		w.retrySuspects(ctx, began)
 
@@ -219,7 +216,6 @@ func (w *Witness) round(ctx context.Context, targets []target, handshakes int) {
 		suspect := w.recordOf(t).add(t, seen, excused, time.Now())
 		w.mu.Unlock()
 
-		w.noteLoss(t.socket(), seen.witness, seen.Handshakes)
 		if suspect && ctx.Err() == nil {
 			w.director.Suspect(t.object)
 		}

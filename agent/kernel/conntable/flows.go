@@ -2,6 +2,7 @@ package conntable
 
 import (
 	"iter"
+	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -27,4 +28,20 @@ func Flows(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey) (n uint
 
 	// The kernel has counted connections, so an empty table could not be read.
 	return n, read > 0
+}
+
+// TemplatesOf counts the persistence templates that lead some clients to a real server. In a large table it may miss some.
+func TemplatesOf(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey, clients map[netip.Addr]bool) (n uint64) {
+	services, read := indexServices(d), 0
+	for e := range table {
+		if read++; read > maxFlowScan {
+			break
+		}
+
+		leadsThere := e.IsTemplate() && e.Server.Addr() == server.Address.Addr()
+		if leadsThere && clients[e.Client.Addr()] && services.of(e) == server.VirtualServer {
+			n++
+		}
+	}
+	return n
 }

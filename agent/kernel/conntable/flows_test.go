@@ -37,3 +37,18 @@ UDP CB007101 C352 C0000264 0035 0A000001 0035 UDP LOCAL 30
 		}
 	}
 }
+
+func TestTemplatesOfSomeClientsOnOneServer(t *testing.T) {
+	const table = `TCP C000020C 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300
+TCP C000020C C352 C0000264 0050 0A000001 0050 FIN_WAIT LOCAL 100
+TCP CB007101 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300
+TCP C000020C 0000 C0000264 01BB 0A000001 01BB ASSURED LOCAL 300
+TCP C000020C 0000 C0000264 0050 0A000002 0050 ASSURED LOCAL 300
+`
+	server := spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort("10.0.0.1:80")}
+	d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{"web": {Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP}}}
+
+	if n := TemplatesOf(Parse(strings.NewReader(table)), d, server, map[netip.Addr]bool{netip.MustParseAddr("192.0.2.12"): true}); n != 1 {
+		t.Errorf("%d templates, want the first one", n)
+	}
+}

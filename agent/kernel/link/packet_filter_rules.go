@@ -51,7 +51,10 @@ func openingsOf(d spec.Desired, addresses []netip.Addr) (all []opening) {
 		}
 
 		// With nat, a local server may listen on another port of a VIP.
-		servers := slices.SortedFunc(maps.Keys(d.RealServers[name]), netip.AddrPort.Compare)
+		// One that is being removed keeps its connections.
+		servers := slices.AppendSeq(slices.Collect(maps.Keys(d.RealServers[name])), maps.Keys(d.Drains[name]))
+		slices.SortFunc(servers, netip.AddrPort.Compare)
+		servers = slices.Compact(servers)
 		if v.SorryServer != nil {
 			servers = append(servers, v.SorryServer.AddrPort())
 		}

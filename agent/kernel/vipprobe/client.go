@@ -62,13 +62,8 @@ func (p *Prober) Visit(ctx context.Context, v Visit) spec.Handshakes {
 // connection table. None is completed.
 func (s *packetSocket) series(ctx context.Context, via route, r request, count int) spec.Handshakes {
 	result := spec.Handshakes{Client: r.from}
-
-	// Counting takes time, which a longer series needs to reach every server.
-	how := tripOptions{balanced: true, countsLosses: count == 1}
-
 	for began := time.Now(); result.Answered < count && time.Since(began) < spec.HandshakeTimeout; result.Answered++ {
-		got, lost, err := s.handshake(ctx, via, r, how)
-		switch {
+		switch got, err := s.handshake(ctx, via, r); {
 		case errors.Is(err, unix.EHOSTUNREACH), err == nil && got == response{}:
 			result.Outcome = spec.HandshakeSilent
 			return result
@@ -80,20 +75,19 @@ func (s *packetSocket) series(ctx context.Context, via route, r request, count i
 		case got.to.to != r.to:
 			result.OneWay = true
 		}
-		result.Lost += lost
 	}
 
 	result.Outcome = spec.HandshakeAnswered
 	return result
 }
 
-func (s *packetSocket) handshake(ctx context.Context, via route, r request, how tripOptions) (_ response, lost int, _ error) {
+func (s *packetSocket) handshake(ctx context.Context, via route, r request) (response, error) {
 	ctx, cancel := context.WithTimeout(ctx, spec.HandshakeTimeout)
 	defer cancel()
 	out, err := openSender(ctx, via, Request{}, s)
 	if err != nil {
-		return response{}, 0, err
+		return response{}, err
 	}
 	defer out.close()
-	return s.roundTrip(ctx, out, r, routedHops, how)
+	return s.roundTrip(ctx, out, r, routedHops, true)
 }

@@ -58,7 +58,7 @@ func (s *packetSocket) expect(req *request) (responses <-chan response, done fun
 		req.token = uint32(s.tag)<<16 | rand.Uint32N(1<<16)
 	}
 	key := req.ticket()
-	result := make(chan response, 2) // the second one is for respondsAgain
+	result := make(chan response, 1)
 	s.waiting[key] = result
 
 	return result, func() {

@@ -100,7 +100,7 @@ func (p *Prober) Send(ctx context.Context, req Request) (result Result, err erro
 		hops = routedHops
 	}
 
-	got, _, err := socket.roundTrip(ctx, out, r, hops, tripOptions{})
+	got, err := socket.roundTrip(ctx, out, r, hops, false)
 	result.Answered = got.to.to == r.to
 	result.Refused = result.Answered && got.refused
 	result.SegmentSize = got.segmentSize
@@ -114,18 +114,16 @@ func (p *Prober) socketFor(a netip.Addr) *packetSocket {
 	return &p.ipv4
 }
 
-// tripOptions describe a round trip. balanced means that it may pass through another host's IPVS.
-type tripOptions struct{ balanced, countsLosses bool }
-
-// roundTrip makes one request, and resets it if it is a handshake. lost is the number of packets before the one that was answered.
-func (s *packetSocket) roundTrip(ctx context.Context, out sender, r request, hops byte, how tripOptions) (got response, lost int, _ error) {
+// roundTrip makes one request, and resets it if it is a handshake. balanced means that it may pass through another host's
+// IPVS.
+func (s *packetSocket) roundTrip(ctx context.Context, out sender, r request, hops byte, balanced bool) (got response, _ error) {
 	responses, done, err := s.expect(&r)
 	if err != nil {
-		return response{}, 0, err
+		return response{}, err
 	}
 	defer done()
 
-	if how.balanced {
+	if balanced {
 		defer func() {
 			for _, packet := range r.release(got, hops) {
 				_ = out.send(packet) // the entry also expires by itself
@@ -136,26 +134,11 @@ func (s *packetSocket) roundTrip(ctx context.Context, out sender, r request, hop
 		defer func() { _ = out.send(r.reset(hops)) }()
 	}
 
-	got, sent, err := exchange(ctx, out, r.packet(hops), responses)
-	isRepeated := sent > 1 && got != response{}
-	if how.countsLosses && isRepeated && !respondsAgain(responses) {
-		lost = sent - 1
-	}
-	return got, lost, err
-}
-
-// respondsAgain tells a delay from a loss. After a stall, or from a distant server, the repeated SYN gets a response too.
-func respondsAgain(responses <-chan response) bool {
-	select {
-	case <-responses:
-		return true
-	case <-time.After(spec.HandshakeTimeout / 2): // longer than the time between two SYNs
-		return len(responses) > 0
-	}
+	return exchange(ctx, out, r.packet(hops), responses)
 }
 
 // exchange repeats a packet until it gets a response. It returns the zero value if the context is done first.
-func exchange(ctx context.Context, out sender, packet []byte, responses <-chan response) (_ response, sent int, _ error) {
+func exchange(ctx context.Context, out sender, packet []byte, responses <-chan response) (response, error) {
 	interval := maxResendInterval
 	if deadline, ok := ctx.Deadline(); ok {
 		interval = min(interval, max(time.Millisecond, time.Until(deadline)/attempts))
@@ -165,16 +148,14 @@ func exchange(ctx context.Context, out sender, packet []byte, responses <-chan r
 
 	for {
 		if err := out.send(packet); err != nil {
-			return response{}, sent, err
+			return response{}, err
 		}
-		sent++
-
 		select {
 		case r := <-responses:
-			return r, sent, nil
+			return r, nil
 		case <-ctx.Done():
 			if len(responses) == 0 { // after a stall, both may be ready
-				return response{}, sent, nil
+				return response{}, nil
 			}
 		case <-resend.C:
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -16,9 +15,8 @@ const PollInterval = 250 * time.Millisecond
 
 // Drain follows drained servers until no client uses them.
 type Drain struct {
-	// Servers loses those of a director that fails. Its partner has the clients by then.
 	Servers []Server
-	// Failures has the errors, by director.
+	// Failures has the errors of the last poll, by director. One that restarts during the wait leaves none.
 	Failures map[string]error
 
 	// Connections are open. Returning counts the persistent clients, which still open new ones.
@@ -35,25 +33,18 @@ func (d *Drain) Poll(ctx context.Context) (idle bool) {
 	reads.Wait()
 
 	// With connection sync, every director counts the same clients.
+	d.Failures = map[string]error{}
 	connections, returning := map[spec.ServerKey]uint64{}, map[spec.ServerKey]uint64{}
 	for i, s := range d.Servers {
 		connections[s.Key] = max(connections[s.Key], statuses[i].ConnectionsLeft, statuses[i].ActiveConnections)
 		returning[s.Key] = max(returning[s.Key], statuses[i].ReturningClients)
 		if errs[i] != nil {
-			d.fail(s.Director, errs[i])
+			d.Failures[s.Director] = errs[i]
 		}
 	}
 
-	d.Servers = slices.DeleteFunc(d.Servers, func(s Server) bool { return d.Failures[s.Director] != nil })
 	d.Connections, d.Returning = sum(connections), sum(returning)
 	return d.Connections+d.Returning == 0
-}
-
-func (d *Drain) fail(director string, err error) {
-	if d.Failures == nil {
-		d.Failures = map[string]error{}
-	}
-	d.Failures[director] = err
 }
 
 func sum(counts map[spec.ServerKey]uint64) (total uint64) {

@@ -37,7 +37,7 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 		}
 		return idle, nil
 	})
-	a.addErrors(&resp.Diagnostics, drain.Failures, len(drain.Servers))
+	a.addErrors(&resp.Diagnostics, drain.Failures, len(directors)-len(drain.Failures))
 
 	switch err := drain.StillArriving(); {
 	case err != nil:

@@ -89,37 +89,3 @@ func TestVisitAndTrace(t *testing.T) {
 		})
 	}
 }
-
-func TestLostSYNIsCounted(t *testing.T) {
-	t.Parallel()
-	network := lab.Start(t)
-	holder, witness := network.Host(t, "d1", "192.0.2.11/24"), network.Host(t, "d2", "192.0.2.12/24")
-	must(t, holder.Do(func() error {
-		listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", ":80")
-		if err == nil {
-			t.Cleanup(func() { _ = listener.Close() })
-		}
-		return err
-	}))
-
-	var prober vipprobe.Prober
-	defer prober.Close()
-	loses := func(want int) func() bool {
-		return func() bool {
-			var got spec.Handshakes
-			must(t, witness.Do(func() error {
-				got = prober.Visit(t.Context(), vipprobe.Visit{To: netip.MustParseAddrPort("192.0.2.11:80"), Handshakes: 1})
-				return nil
-			}))
-			return got.Outcome == spec.HandshakeAnswered && got.Lost == want
-		}
-	}
-	filter := func(rule string) {
-		_, err := holder.Output(t.Context(), "nft", "flush ruleset; table inet t { chain c { type filter hook input priority 0; "+rule+"; }; }")
-		must(t, err)
-	}
-
-	lab.Eventually(t, "a clean handshake loses nothing", loses(0))
-	filter("tcp flags syn numgen inc mod 2 == 0 drop")
-	lab.Eventually(t, "the first SYN is lost", loses(1))
-}
