@@ -227,6 +227,35 @@ func TestDrainActionWaitsUntilConnectionsHaveClosed(t *testing.T) {
 	}
 }
 
+func TestDrainActionOutlastsAFailedPoll(t *testing.T) {
+	t.Parallel()
+	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 3, "192.0.2.22:80": 0})
+	var drained atomic.Bool
+	var polls atomic.Int32
+	directors["d2"].setFault(func(w http.ResponseWriter, req *http.Request) bool {
+		if req.Method != http.MethodGet {
+			drained.Store(true)
+		}
+		if req.Method != http.MethodGet || !drained.Load() {
+			return false
+		}
+
+		if polls.Add(1) == 1 {
+			w.WriteHeader(http.StatusTeapot) // the client would retry a server error
+			return true
+		}
+		for _, d := range directors {
+			d.setConnections(map[string]uint64{"192.0.2.21:80": 0})
+		}
+		return false
+	})
+
+	server := map[string]any{"virtual_server": "web", "address": "192.0.2.21", "port": 80, "wait": "20s"}
+	if progress, output := newRPC(t, directors).invoke("lvs_drain", server); output != "" || polls.Load() < 2 {
+		t.Errorf("after %d polls it said %q and %q", polls.Load(), progress, output)
+	}
+}
+
 func TestDrainActionFailsWhilePersistentClientsArrive(t *testing.T) {
 	t.Parallel()
 	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 0})

@@ -56,7 +56,7 @@ func (o *overloads) observe(seen *observation) {
 	o.servers = found
 }
 
-func (o *overloads) limit(key ipvs.ServiceKey, address netip.AddrPort, d ipvs.Destination) spec.ConnectionLimit {
+func (o *overloads) limit(key ipvs.ServiceKey, scheduler string, address netip.AddrPort, d ipvs.Destination) spec.ConnectionLimit {
 	if d.UpperThreshold == 0 {
 		return spec.ConnectionLimit{}
 	}
@@ -64,6 +64,9 @@ func (o *overloads) limit(key ipvs.ServiceKey, address netip.AddrPort, d ipvs.De
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	_, reached := o.servers[key][address]
+
+	// lblc keeps using the server that it has chosen for the VIP, whatever its count.
+	reached = reached && scheduler != "lblc"
 	return spec.ConnectionLimit{Upper: uint64(d.UpperThreshold), Lower: lowerThreshold(d), Reached: reached}
 }
 

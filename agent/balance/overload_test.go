@@ -40,8 +40,11 @@ func TestOverloadLastsUntilTheLowerThreshold(t *testing.T) {
 				stats: ipvs.Stats{key: {Destinations: map[netip.AddrPort]ipvs.DestinationStats{address: counted}}},
 			})
 		}
-		if got := o.limit(key, address, d); got.Reached != test.want {
+		if got := o.limit(key, "wrr", address, d); got.Reached != test.want {
 			t.Errorf("%s: %+v, want reached %t", name, got, test.want)
+		}
+		if o.limit(key, "lblc", address, d).Reached {
+			t.Errorf("%s: reached with lblc, which ignores the limit", name)
 		}
 	}
 }

@@ -30,6 +30,13 @@ func RealServers(c spec.Cluster) map[string][]RealServer {
 	for _, name := range spec.NamesIn(c, func(s *spec.Status) map[string]spec.VirtualServerStatus { return s.VirtualServers }) {
 		_, p := locateService(c, name, vips)
 		all[name] = poolOf(c, name, p.holders).servers()
+
+		// A backup that sees only itself does not know where the clients go.
+		if len(p.holders) == 0 {
+			for i := range all[name] {
+				all[name][i].Share = Share{}
+			}
+		}
 	}
 	return all
 }

@@ -113,6 +113,32 @@ func TestSharesAreThoseOfTheActiveDirector(t *testing.T) {
 	}
 }
 
+func TestNoShareIsGuessed(t *testing.T) {
+	t.Parallel()
+	even := statuses{weighted(1, 0), weighted(1, 0)}
+	scheduled := func(scheduler string, servers statuses) spec.Cluster {
+		c := pairWith(servers, even)
+		for _, d := range c.Directors {
+			web := d.Status.VirtualServers["web"]
+			web.Scheduler = scheduler
+			d.Status.VirtualServers["web"] = web
+		}
+		return c
+	}
+	backupAlone := pairWith(even, even)
+	backupAlone.Directors = backupAlone.Directors[:1]
+
+	for name, c := range map[string]spec.Cluster{
+		"sed":                   scheduled("sed", even),
+		"sh with a full server": scheduled("sh", statuses{atLimit(), weighted(1, 0)}),
+		"a backup alone":        backupAlone,
+	} {
+		if got := RealServers(c)["web"][1].Share; got != (Share{}) {
+			t.Errorf("%s: the share is %s", name, got)
+		}
+	}
+}
+
 func TestOnlyAServiceWithoutAnyFreeServerIsAnOutage(t *testing.T) {
 	t.Parallel()
 	free, full := statuses{weighted(1, 0), weighted(1, 0)}, statuses{atLimit(), atLimit()}

@@ -125,7 +125,11 @@ func (r serverReport) traffic() Traffic {
 		}
 		return Traffic{Gets: spec.VerdictNo, Reason: reason, Text: text}
 	case r.Limit.Reached:
-		return Traffic{Gets: spec.VerdictNo, Reason: AtLimit, Text: "at " + limitText(r.RealServerStatus)}
+		text := "at " + limitText(r.RealServerStatus)
+		if r.PersistentConnections > 0 {
+			text += "; keeps " + spec.Count(r.PersistentConnections, "persistent client")
+		}
+		return Traffic{Gets: spec.VerdictNo, Reason: AtLimit, Text: text}
 	case !r.Healthy && r.service.FailingOpen:
 		return gets(FailOpen, "failing open")
 	case r.SlowStart:

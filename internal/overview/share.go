@@ -2,6 +2,7 @@ package overview
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -61,6 +62,12 @@ func setShares(servers []RealServer, rates []uint64, scheduler string) {
 
 	basis, parts := Measured, rates
 	if total < max(minMeasuredRate, minMeasuredPerServer*inService) {
+		// A hashing scheduler may refuse the clients of a full server, instead of sending them to the others.
+		hashes := scheduler == "sh" || scheduler == "mh"
+		if hashes && slices.ContainsFunc(servers, func(s RealServer) bool { return s.Traffic.Reason == AtLimit }) {
+			return
+		}
+
 		basis, parts, total = Expected, make([]uint64, len(servers)), 0
 		for i, s := range servers {
 			switch {
@@ -81,10 +88,10 @@ func setShares(servers []RealServer, rates []uint64, scheduler string) {
 	}
 }
 
-// expectedPart is 0 for a scheduler that does not spread connections, such as fo, and for the unknown one of an older agent.
+// expectedPart is 0 for a scheduler that does not spread few connections, such as fo and sed, and for the unknown one of an older agent.
 func expectedPart(scheduler string, weight int) uint64 {
 	switch scheduler {
-	case "wrr", "wlc", "sed", "sh", "mh", "twos":
+	case "wrr", "wlc", "sh", "mh", "twos":
 		return uint64(weight)
 	case "rr", "lc":
 		return 1
