@@ -48,7 +48,7 @@ func (p *pair) vipExposes(t *testing.T) {
 	}
 	defer func() { _ = ssh.Close() }()
 
-	if got := adviceOf(p.examine(t, p.D1)); got != "local_clients vip_exposes" {
+	if got := adviceOf(p.examine(t, p.D1)); got != "local_clients vip_exposes vip_exposes" { // one for each instance
 		t.Errorf("with a program on all addresses, the advice is %q", got)
 	}
 }
