@@ -229,7 +229,7 @@ func TestDrainActionWaitsUntilConnectionsHaveClosed(t *testing.T) {
 
 func TestDrainActionOutlastsAFailedPoll(t *testing.T) {
 	t.Parallel()
-	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 3, "192.0.2.22:80": 0})
+	directors := servingDirectors(t, map[string]uint64{"192.0.2.21:80": 0, "192.0.2.22:80": 0})
 	var drained atomic.Bool
 	var polls atomic.Int32
 	directors["d2"].setFault(func(w http.ResponseWriter, req *http.Request) bool {
@@ -243,9 +243,6 @@ func TestDrainActionOutlastsAFailedPoll(t *testing.T) {
 		if polls.Add(1) == 1 {
 			w.WriteHeader(http.StatusTeapot) // the client would retry a server error
 			return true
-		}
-		for _, d := range directors {
-			d.setConnections(map[string]uint64{"192.0.2.21:80": 0})
 		}
 		return false
 	})

@@ -7,41 +7,50 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// maxFlowScan is how many entries Flows reads. A drain calls it every second.
+// maxFlowScan is how many entries count reads. A drain calls it every second.
 const maxFlowScan = 20_000
 
 // Flows counts the UDP flows of a real server, including those whose virtual server is uncertain. It gives up on a large table.
 func Flows(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey) (n uint64, known bool) {
-	services, read := indexServices(d), 0
+	services := indexServices(d)
+	return count(table, func(e Entry) bool {
+		if e.Protocol != "UDP" || e.IsTemplate() || e.Server.Addr() != server.Address.Addr() {
+			return false
+		}
+
+		name := services.of(e)
+		return name == "" || name == server.VirtualServer
+	})
+}
+
+// TemplatesOf counts the persistence templates that certainly lead some clients to a real server. It finds none in a large table.
+func TemplatesOf(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey, clients map[netip.Addr]bool) uint64 {
+	// The template of a service with several ports has only the server's address.
+	sharesAddress := false
+	for other := range d.RealServers[server.VirtualServer] {
+		sharesAddress = sharesAddress || other != server.Address && other.Addr() == server.Address.Addr()
+	}
+	anyPort := netip.AddrPortFrom(server.Address.Addr(), 0)
+
+	services := indexServices(d)
+	n, _ := count(table, func(e Entry) bool {
+		leadsThere := e.Server == server.Address || e.Server == anyPort && !sharesAddress
+		return e.IsTemplate() && leadsThere && clients[e.Client.Addr()] && services.of(e) == server.VirtualServer
+	})
+	return n
+}
+
+func count(table iter.Seq[Entry], matches func(Entry) bool) (n uint64, known bool) {
+	read := 0
 	for e := range table {
 		if read++; read > maxFlowScan {
 			return 0, false
 		}
-		if e.Protocol != "UDP" || e.IsTemplate() || e.Server.Addr() != server.Address.Addr() {
-			continue
-		}
-
-		if name := services.of(e); name == "" || name == server.VirtualServer {
+		if matches(e) {
 			n++
 		}
 	}
 
 	// The kernel has counted connections, so an empty table could not be read.
 	return n, read > 0
-}
-
-// TemplatesOf counts the persistence templates that lead some clients to a real server. In a large table it may miss some.
-func TemplatesOf(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey, clients map[netip.Addr]bool) (n uint64) {
-	services, read := indexServices(d), 0
-	for e := range table {
-		if read++; read > maxFlowScan {
-			break
-		}
-
-		leadsThere := e.IsTemplate() && e.Server.Addr() == server.Address.Addr()
-		if leadsThere && clients[e.Client.Addr()] && services.of(e) == server.VirtualServer {
-			n++
-		}
-	}
-	return n
 }

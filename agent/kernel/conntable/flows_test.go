@@ -39,16 +39,29 @@ UDP CB007101 C352 C0000264 0035 0A000001 0035 UDP LOCAL 30
 }
 
 func TestTemplatesOfSomeClientsOnOneServer(t *testing.T) {
-	const table = `TCP C000020C 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300
-TCP C000020C C352 C0000264 0050 0A000001 0050 FIN_WAIT LOCAL 100
-TCP CB007101 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300
-TCP C000020C 0000 C0000264 01BB 0A000001 01BB ASSURED LOCAL 300
-TCP C000020C 0000 C0000264 0050 0A000002 0050 ASSURED LOCAL 300
-`
+	const anyPort = "TCP C000020C 0000 C0000264 0050 0A000001 0000 ASSURED LOCAL 300\n"
 	server := spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort("10.0.0.1:80")}
-	d := spec.Desired{VirtualServers: map[string]spec.VirtualServer{"web": {Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP}}}
+	witness := map[netip.Addr]bool{netip.MustParseAddr("192.0.2.12"): true}
 
-	if n := TemplatesOf(Parse(strings.NewReader(table)), d, server, map[netip.Addr]bool{netip.MustParseAddr("192.0.2.12"): true}); n != 1 {
-		t.Errorf("%d templates, want the first one", n)
+	for name, c := range map[string]struct {
+		table, other string
+		want         uint64
+	}{
+		"the witness's":              {"TCP C000020C 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300\n", "10.0.0.1:81", 1},
+		"a connection":               {"TCP C000020C C352 C0000264 0050 0A000001 0050 FIN_WAIT LOCAL 100\n", "10.0.0.2:80", 0},
+		"a client's":                 {"TCP CB007101 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300\n", "10.0.0.2:80", 0},
+		"of another service":         {"TCP C000020C 0000 C0000264 01BB 0A000001 0050 ASSURED LOCAL 300\n", "10.0.0.2:80", 0},
+		"on another host":            {"TCP C000020C 0000 C0000264 0050 0A000002 0050 ASSURED LOCAL 300\n", "10.0.0.2:80", 0},
+		"on another port":            {"TCP C000020C 0000 C0000264 0050 0A000001 0051 ASSURED LOCAL 300\n", "10.0.0.1:81", 0},
+		"without a port":             {anyPort, "10.0.0.2:80", 1},
+		"without a port, one of two": {anyPort, "10.0.0.1:81", 0},
+	} {
+		d := spec.Desired{
+			VirtualServers: map[string]spec.VirtualServer{"web": {Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP}},
+			RealServers:    spec.Servers[spec.RealServer]{"web": {server.Address: {}, netip.MustParseAddrPort(c.other): {}}},
+		}
+		if n := TemplatesOf(Parse(strings.NewReader(c.table)), d, server, witness); n != c.want {
+			t.Errorf("%s: %d templates, want %d", name, n, c.want)
+		}
 	}
 }

@@ -23,7 +23,7 @@ type Drain struct {
 	Connections, Returning uint64
 }
 
-// Poll reads the servers, and reports whether they are idle.
+// Poll reads the servers, and reports whether they are idle. A director that does not respond may still have their clients.
 func (d *Drain) Poll(ctx context.Context) (idle bool) {
 	statuses, errs := make([]spec.RealServerStatus, len(d.Servers)), make([]error, len(d.Servers))
 	var reads sync.WaitGroup
@@ -44,7 +44,7 @@ func (d *Drain) Poll(ctx context.Context) (idle bool) {
 	}
 
 	d.Connections, d.Returning = sum(connections), sum(returning)
-	return d.Connections+d.Returning == 0
+	return len(d.Failures) == 0 && d.Connections+d.Returning == 0
 }
 
 func sum(counts map[spec.ServerKey]uint64) (total uint64) {

@@ -42,7 +42,7 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 	switch err := drain.StillArriving(); {
 	case err != nil:
 		resp.Diagnostics.AddError("Clients Still Arrive", fmt.Sprintf("%s stays drained, but %s (%s).", key, err, timeout))
-	case timeout != nil:
+	case timeout != nil && drain.Connections > 0:
 		resp.Diagnostics.AddWarning("Connections Still Open", fmt.Sprintf("%s still has %s (%s). Open connections "+
 			"break if the server stops.", key, drain.Left(), timeout))
 	case !resp.Diagnostics.HasError():
