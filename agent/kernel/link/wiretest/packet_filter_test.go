@@ -70,6 +70,7 @@ func TestKernel_FilterFollowsThousandsOfServices(t *testing.T) {
 		"range": {Address: vips[1], Protocol: spec.UDP, Port: 53, AdditionalPorts: []string{"30000-31000"}},
 		"other": {Address: netip.MustParseAddr("192.0.2.101"), Protocol: spec.TCP, Port: 22},
 	}}
+	d.Drains = spec.Servers[spec.Drain]{"1000": {netip.AddrPortFrom(vips[0], 8080): {}}}
 	for port := 1000; port < 3000; port++ {
 		d.VirtualServers[strconv.Itoa(port)] = spec.VirtualServer{Address: vips[0], Protocol: spec.TCP, Port: port}
 	}
@@ -90,7 +91,7 @@ func TestKernel_FilterFollowsThousandsOfServices(t *testing.T) {
 	admitting := rules(func() error { return k.AdmitServices(d) })
 	for _, want := range []string{
 		"ip daddr 192.0.2.100 tcp dport 2999", "ip6 daddr 2001:db8::100 udp dport 30000-31000", "mark 0x00000007",
-		"icmp type destination-unreachable", "icmpv6 type packet-too-big",
+		"icmp type destination-unreachable", "icmpv6 type packet-too-big", "ip daddr 192.0.2.100 tcp dport 8080",
 	} {
 		if strings.Contains(strict, want) || !strings.Contains(admitting, want) {
 			t.Errorf("only the filter with services should admit %q", want)

@@ -176,9 +176,10 @@ func TestBackupKeepsItsCopiesThroughAFailureOfItsOwnCheck(t *testing.T) {
 			p := newCheckedPair(t, settings)
 			idle := p.openIdle(t)
 			wantConnections(t, p.D2, len(idle))
+			onOther := p.connectionsToSecondServer(t)
 
 			mustRun(t, p.D2.Host, "ip route add unreachable 192.0.2.21")
-			wantConnections(t, p.D2, len(idle)/2)
+			wantConnections(t, p.D2, onOther)
 			mustRun(t, p.D2.Host, "ip route del unreachable 192.0.2.21")
 			wantConnections(t, p.D2, len(idle))
 
@@ -192,9 +193,20 @@ func TestBackupKeepsItsCopiesThroughAFailureOfItsOwnCheck(t *testing.T) {
 				}
 			}
 			time.Sleep(time.Second)
-			wantConnections(t, p.D2, len(idle)/2)
+			wantConnections(t, p.D2, onOther)
 		})
 	}
+}
+
+// connectionsToSecondServer may not be half of all, because a probe of the witness also takes a turn of the scheduler.
+func (p *syncedPair) connectionsToSecondServer(t *testing.T) int {
+	t.Helper()
+	entries := mustRun(t, p.D1.Host, "cat /proc/net/ip_vs_conn")
+	first, second := strings.Count(entries, "C0000215 0007 ESTABLISHED"), strings.Count(entries, "C0000216 0007 ESTABLISHED")
+	if first == 0 || second == 0 {
+		t.Fatalf("a server has no connections:\n%s", entries)
+	}
+	return second
 }
 
 const checkedService = `{"address":"192.0.2.100","port":7,"scheduler":"rr","forwarding_method":"dr",
@@ -251,12 +263,13 @@ func TestClientsOfAServerThatDiesWithTheActiveDirectorAreReset(t *testing.T) {
 	}
 	idle := p.openIdle(t)
 	wantConnections(t, p.D2, len(idle))
+	onOther := p.connectionsToSecondServer(t)
 
 	if err := p.Servers[0].Host.Cut(); err != nil {
 		t.Fatal(err)
 	}
 	p.crash(t)
-	wantConnections(t, p.D2, len(idle)/2)
+	wantConnections(t, p.D2, onOther)
 	lab.Eventually(t, "the closed connections have expired", func() bool {
 		return !strings.Contains(mustRun(t, p.D2.Host, "cat /proc/net/ip_vs_conn"), "CLOSE")
 	})
@@ -269,7 +282,7 @@ func TestClientsOfAServerThatDiesWithTheActiveDirectorAreReset(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if reset != len(idle)/2 {
+	if reset != len(idle)-onOther {
 		t.Errorf("%d of %d connections were reset, want those of one server", reset, len(idle))
 	}
 }
