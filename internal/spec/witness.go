@@ -26,9 +26,16 @@ type WitnessRequest struct {
 
 // WitnessReport is the response to a WitnessRequest.
 type WitnessReport struct {
-	Results map[netip.AddrPort]Handshakes `json:"results" doc:"by endpoint"`
-	UDP     bool                          `json:"udp,omitempty" doc:"the results are those of UDP queries"`
-	Adverts map[string]uint64             `json:"adverts,omitempty" doc:"adverts_received of the endpoints' VRRP instances in which this director is a backup"`
+	Results  map[netip.AddrPort]Handshakes `json:"results" doc:"by endpoint"`
+	UDP      bool                          `json:"udp,omitempty" doc:"the results are those of UDP queries"`
+	Adverts  map[string]uint64             `json:"adverts,omitempty" doc:"adverts_received of the endpoints' VRRP instances in which this director is a backup"`
+	Segments Segments                      `json:"segments,omitzero" doc:"of the TCP connection that carries this response"`
+}
+
+// Segments counts what one end of a TCP connection has sent.
+type Segments struct {
+	Sent uint64 `json:"sent" doc:"segments with data, including retransmissions"`
+	Lost uint64 `json:"lost" doc:"retransmissions that were necessary"`
 }
 
 // Handshakes is the result of a series of TCP handshakes, which stops at the first failure, or of one UDP query.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -39,6 +40,8 @@ func registerWitness(h huma.API, probe func(context.Context, spec.WitnessRequest
 			r.Endpoints = append(r.Endpoints, endpoint)
 		}
 
-		return &output{probe(ctx, r)}, nil
+		report := probe(ctx, r)
+		report.Segments = httpserver.SegmentsOf(ctx)
+		return &output{report}, nil
 	})
 }

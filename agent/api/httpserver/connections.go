@@ -217,8 +217,12 @@ func (c *connections) evict(conn net.Conn) {
 
 // closeSocket closes a connection without a TLS close_notify, which a client that does not read would block.
 func closeSocket(conn net.Conn) {
+	_ = withoutTLS(conn).Close() // the connection is given up whether or not this fails
+}
+
+func withoutTLS(conn net.Conn) net.Conn {
 	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
+		return secure.NetConn()
 	}
-	_ = conn.Close() // the connection is given up whether or not this fails
+	return conn
 }

@@ -51,6 +51,8 @@ type fakeDirector struct {
 
 	// received returns the adverts that the witnesses have received. It may be nil.
 	received func() uint64
+	// Each response adds segments to allSegments.
+	segments, allSegments spec.Segments
 
 	asked     map[netip.AddrPort]int
 	suspected int
@@ -93,6 +95,8 @@ func (f *fakeDirector) Ask(_ context.Context, partner string, r spec.WitnessRequ
 	f.Lock()
 	result, reachable := f.results[partner]
 	report := spec.WitnessReport{Results: map[netip.AddrPort]spec.Handshakes{}}
+	f.allSegments = spec.Segments{Sent: f.allSegments.Sent + f.segments.Sent, Lost: f.allSegments.Lost + f.segments.Lost}
+	report.Segments = f.allSegments
 	if f.received != nil {
 		report.Adverts = map[string]uint64{"vi": f.received()}
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A loss score rises by lostWeight for each lost advert, and falls by 1 for each one sent, so it grows above about 7 % loss.
+// A loss score rises by lostWeight for each lost packet, and falls by 1 for each one sent, so it grows above about 7 % loss.
 // With 1 %, a false alarm is many months away.
 const (
 	lostWeight                       = 14
 	raiseScore, maxScore, clearScore = 60, 80, 30
 
-	// A sample counts as at most sampleAdverts, so that a short advertisement interval does not make a short loss weigh more.
-	sampleAdverts, minSampleAdverts = 5, 4
+	// A sample counts as at most samplePackets, so that frequent packets do not make a short loss weigh more.
+	samplePackets, minSamplePackets = 5, 4
 	minSampleTime                   = 4 * time.Second
 	// maxRise keeps a stall from raising the alarm, even if it spans two samples.
 	maxRise = 2 * lostWeight
@@ -24,25 +24,26 @@ const (
 	lossExpiry = 30 * time.Second
 )
 
-// advertCount is how many adverts of an instance this director has sent, and a witness has received.
-type advertCount struct {
+// packetCount is a reading of how many packets one director has sent to another, and how many of them have arrived.
+type packetCount struct {
 	at             time.Time
 	sent, received uint64
 }
 
-// loss is the evidence that a witness misses some adverts. Unlike SYNs, those meet no rate limit, and counting them adds no load.
+// loss is the evidence that packets between two directors get lost. It counts packets that they exchange anyway, because SYNs
+// may meet a rate limit, and more of them would take it away from clients.
 type loss struct {
 	// begin is the start of the current sample, and reported the time of the last count.
-	begin    advertCount
+	begin    packetCount
 	reported time.Time
 	score    float64
 	alarm    bool
 }
 
-// lossKey names the way from an instance to a witness.
+// lossKey names one direction: the adverts of an instance to a witness, or without an instance, the responses of that witness.
 type lossKey struct{ instance, witness string }
 
-func (l *loss) add(now advertCount, interval time.Duration) {
+func (l *loss) add(now packetCount) {
 	begin, isStale := l.begin, now.at.Sub(l.reported) > lossExpiry
 	l.reported = now.at
 	if restarted := now.sent < begin.sent || now.received < begin.received; restarted || isStale {
@@ -50,52 +51,62 @@ func (l *loss) add(now advertCount, interval time.Duration) {
 		return
 	}
 
-	// With unicast, each peer's copy counts as sent.
-	elapsed := now.at.Sub(begin.at)
-	expected := min(float64(now.sent-begin.sent), float64(elapsed)/float64(interval))
-	if elapsed < minSampleTime || expected < minSampleAdverts {
+	sent := float64(now.sent - begin.sent)
+	if now.at.Sub(begin.at) < minSampleTime || sent < minSamplePackets {
 		return
 	}
 	l.begin = now
 
-	// An advert in flight is missing from one sample, and makes up for that in the next.
-	lost := expected - float64(now.received-begin.received)
+	// A packet in flight is missing from one sample, and makes up for that in the next.
+	lost := sent - float64(now.received-begin.received)
 	if now.received == begin.received {
 		lost = 0 // blocked adverts have their own warning
 	}
-	rise := (lostWeight*lost - expected) * min(1, sampleAdverts/expected)
+	rise := (lostWeight*lost - sent) * min(1, samplePackets/sent)
 
 	l.score = min(max(l.score+min(rise, maxRise), 0), maxScore)
 	l.alarm = l.score >= raiseScore || l.alarm && l.score > clearScore
 }
 
-// noteAdverts compares the adverts that a witness has received, by instance, with those that this director has sent.
-func (w *Witness) noteAdverts(witness string, received map[string]uint64) {
-	instances, changed := w.director.Running().VRRPInstances, false
-	for name, n := range received {
-		count := advertCount{at: time.Now(), sent: w.director.AdvertsSent(name), received: n}
-		key := lossKey{name, witness}
-
-		w.mu.Lock()
-		l := w.losses[key]
-		had := l.alarm
-		l.add(count, time.Duration(instances[name].AdvertisementInterval))
-		w.losses[key], changed = l, changed || l.alarm != had
-		w.mu.Unlock()
+// noteLosses takes the counts of both directions from a witness's report.
+func (w *Witness) noteLosses(witness string, report spec.WitnessReport) {
+	instances := w.director.Running().VRRPInstances
+	for name, received := range report.Adverts {
+		copies := uint64(max(1, len(instances[name].UnicastPeers)))
+		w.noteLoss(lossKey{name, witness}, w.director.AdvertsSent(name)/copies, received)
 	}
 
-	if changed {
+	if s := report.Segments; s.Sent > s.Lost {
+		w.noteLoss(lossKey{witness: witness}, s.Sent, s.Sent-s.Lost)
+	}
+}
+
+func (w *Witness) noteLoss(key lossKey, sent, received uint64) {
+	w.mu.Lock()
+	l := w.losses[key]
+	had := l.alarm
+	l.add(packetCount{time.Now(), sent, received})
+	w.losses[key] = l
+	w.mu.Unlock()
+
+	if l.alarm != had {
 		w.director.LossChanged()
 	}
 }
 
-// forgetLosses drops what no witness has reported for a while, or concerns an instance that is no longer active.
+// forgetLosses drops what no witness has reported for a while, and what concerns VIPs that have left.
 func (w *Witness) forgetLosses() {
-	states, changed := w.director.States(), false
+	isActive := map[string]bool{}
+	for name, state := range w.director.States() {
+		if state == spec.InstanceActive {
+			isActive[name], isActive[""] = true, true
+		}
+	}
 
+	changed := false
 	w.mu.Lock()
 	maps.DeleteFunc(w.losses, func(key lossKey, l loss) bool {
-		isOver := states[key.instance] != spec.InstanceActive || time.Since(l.reported) > lossExpiry
+		isOver := !isActive[key.instance] || time.Since(l.reported) > lossExpiry
 		changed = changed || isOver && l.alarm
 		return isOver
 	})
@@ -106,7 +117,7 @@ func (w *Witness) forgetLosses() {
 	}
 }
 
-// LossWarnings returns one warning if a witness keeps missing the adverts of any instance, because they usually share a link.
+// LossWarnings returns at most one warning, because the losses usually share a link.
 func (w *Witness) LossWarnings() spec.Warnings {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -114,8 +125,7 @@ func (w *Witness) LossWarnings() spec.Warnings {
 	var messages []string
 	for key, l := range w.losses {
 		if l.alarm {
-			messages = append(messages, fmt.Sprintf("the adverts of VRRP instance %s keep getting lost on the way to %s. Unless only "+
-				"the link of %[2]s is at fault, clients lose packets too", key.instance, key.witness))
+			messages = append(messages, key.String())
 		}
 	}
 	if len(messages) == 0 {
@@ -124,7 +134,14 @@ func (w *Witness) LossWarnings() spec.Warnings {
 
 	return spec.Warnings{{
 		Code:    spec.WarningPacketLoss,
-		Message: slices.Min(messages),
+		Message: slices.Min(messages) + ". If clients use the faulty link, they lose packets too",
 		Fix:     "look for errors and drops on the interfaces and switch ports of both directors",
 	}}
+}
+
+func (k lossKey) String() string {
+	if k.instance == "" {
+		return fmt.Sprintf("the packets from the API of %s keep getting lost on the way here", k.witness)
+	}
+	return fmt.Sprintf("the adverts of VRRP instance %s keep getting lost on the way to %s", k.instance, k.witness)
 }

@@ -2,6 +2,7 @@ package witness
 
 import (
 	"math/rand/v2"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -12,9 +13,7 @@ import (
 // advertPath describes the way from an instance to a witness.
 type advertPath struct {
 	interval time.Duration
-	// copies is the number of unicast peers.
-	copies uint64
-	drops  func(at time.Duration) bool
+	drops    func(at time.Duration) bool
 }
 
 func losing(rate float64, seed uint64) func(time.Duration) bool {
@@ -24,17 +23,17 @@ func losing(rate float64, seed uint64) func(time.Duration) bool {
 
 func (p advertPath) timeToAlarm(limit time.Duration) (_ time.Duration, raised bool) {
 	var l loss
-	var count advertCount
+	var count packetCount
 	for at, next := time.Duration(0), time.Duration(0); at < limit; at += period {
 		for ; next < at; next += p.interval {
-			count.sent += p.copies
+			count.sent++
 			if !p.drops(next) {
 				count.received++
 			}
 		}
 
 		count.at = time.Unix(0, 0).Add(at)
-		if l.add(count, p.interval); l.alarm {
+		if l.add(count); l.alarm {
 			return at, true
 		}
 	}
@@ -46,7 +45,7 @@ func TestLastingLossIsUsuallyReportedWithinAMinute(t *testing.T) {
 	for _, interval := range []time.Duration{100 * time.Millisecond, time.Second} {
 		var inTime int
 		for seed := range uint64(200) {
-			took, raised := advertPath{interval, 1, losing(0.2, seed)}.timeToAlarm(5 * time.Minute)
+			took, raised := advertPath{interval, losing(0.2, seed)}.timeToAlarm(5 * time.Minute)
 			if !raised {
 				t.Fatalf("interval %s, seed %d: no alarm", interval, seed)
 			}
@@ -60,16 +59,22 @@ func TestLastingLossIsUsuallyReportedWithinAMinute(t *testing.T) {
 	}
 }
 
+func TestLossOfRareAdvertsIsReportedLater(t *testing.T) {
+	t.Parallel()
+	if _, raised := (advertPath{10 * time.Second, losing(0.2, 1)}).timeToAlarm(30 * time.Minute); !raised {
+		t.Error("no alarm")
+	}
+}
+
 func TestHarmlessLossRaisesNoAlarmInAWeek(t *testing.T) {
 	t.Parallel()
 	stalls := func(at time.Duration) bool { return (at+2*time.Second)%(10*time.Minute) < 5*time.Second }
 
 	for name, path := range map[string]advertPath{
-		"1 %":                       {time.Second, 1, losing(0.01, 1)},
-		"1 % of frequent adverts":   {100 * time.Millisecond, 1, losing(0.01, 1)},
-		"1 % with three peers":      {time.Second, 3, losing(0.01, 1)},
-		"5 s every 10 min":          {100 * time.Millisecond, 1, stalls},
-		"blocked, and a long pause": {10 * time.Second, 1, losing(1, 1)},
+		"1 %":                       {time.Second, losing(0.01, 1)},
+		"1 % of frequent adverts":   {100 * time.Millisecond, losing(0.01, 1)},
+		"5 s every 10 min":          {100 * time.Millisecond, stalls},
+		"blocked, and a long pause": {10 * time.Second, losing(1, 1)},
 	} {
 		if took, raised := path.timeToAlarm(7 * 24 * time.Hour); raised {
 			t.Errorf("%s: an alarm after %s", name, took)
@@ -111,6 +116,44 @@ func TestLossIsAWarningThatAddsNoProbeAndLeavesThePathAlone(t *testing.T) {
 			f.after(2*time.Minute, end.change)
 			if after := w.LossWarnings(); len(before) != 1 || len(after) > 0 {
 				t.Errorf("before %s: %v, and after it: %v", end.name, before, after)
+			}
+		}
+	})
+}
+
+func TestEachUnicastPeerExpectsOnlyItsOwnAdverts(t *testing.T) {
+	for share, want := range map[float64]int{0.5: 0, 0.3: 1} {
+		f := newDirector(st.State())
+		instance := f.desired.VRRPInstances["vi"]
+		instance.UnicastPeers = []netip.Addr{st.VIP(12), st.VIP(13)}
+		f.desired.VRRPInstances["vi"] = instance
+
+		var count float64
+		f.received = func() uint64 { count += share * period.Seconds(); return uint64(count) }
+		run(t, f, func(t *testing.T, w *Witness) {
+			f.after(5*time.Minute, func() {})
+			if got := w.LossWarnings(); len(got) != want {
+				t.Errorf("a witness that gets %v of all copies causes %v", share, got)
+			}
+		})
+	}
+}
+
+func TestLostResponsesAreReportedWhileAVIPIsHere(t *testing.T) {
+	f := newDirector(st.State())
+	run(t, f, func(t *testing.T, w *Witness) {
+		for _, step := range []struct {
+			name   string
+			change func()
+			want   int
+		}{
+			{"no loss", func() { f.segments = spec.Segments{Sent: 5} }, 0},
+			{"one in five", func() { f.segments.Lost = 1 }, 1},
+			{"a failover", func() { f.backup = true }, 0},
+		} {
+			f.after(time.Minute, step.change)
+			if got := w.LossWarnings(); len(got) != step.want {
+				t.Errorf("%s: %v", step.name, got)
 			}
 		}
 	})

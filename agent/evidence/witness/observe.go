@@ -156,7 +156,7 @@ func (w *Witness) query(ctx context.Context, partner string, r spec.WitnessReque
 	if absent == "" || !skipAbsent {
 		var err error
 		report, err = w.askAdmitted(ctx, partner, r)
-		w.noteAdverts(partner, report.Adverts)
+		w.noteLosses(partner, report)
 		absent = ""
 		if err != nil {
 			absent = err.Error()
