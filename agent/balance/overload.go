@@ -56,18 +56,24 @@ func (o *overloads) observe(seen *observation) {
 	o.servers = found
 }
 
-func (o *overloads) limit(key ipvs.ServiceKey, scheduler string, address netip.AddrPort, d ipvs.Destination) spec.ConnectionLimit {
+func (o *overloads) limit(key ipvs.ServiceKey, service ipvs.Service, address netip.AddrPort) spec.ConnectionLimit {
+	d := service.Destinations[address]
 	if d.UpperThreshold == 0 {
 		return spec.ConnectionLimit{}
 	}
 
 	o.mu.Lock()
-	defer o.mu.Unlock()
 	_, reached := o.servers[key][address]
+	o.mu.Unlock()
 
-	// lblc keeps using the server that it has chosen for the VIP, whatever its count.
-	reached = reached && scheduler != "lblc"
-	return spec.ConnectionLimit{Upper: uint64(d.UpperThreshold), Lower: lowerThreshold(d), Reached: reached}
+	limit := spec.ConnectionLimit{Upper: uint64(d.UpperThreshold), Lower: lowerThreshold(d), Reached: reached}
+	switch service.Scheduler {
+	case "lblc": // it keeps using the server that it has chosen for the VIP, whatever its count
+		limit.Reached = false
+	case "sh", "mh", "dh":
+		limit.Refuses = reached && service.Flags&fallback(service.Scheduler) == 0
+	}
+	return limit
 }
 
 // lowerThreshold defaults to three quarters of the upper one, rounded up as in ip_vs_unbind_dest.

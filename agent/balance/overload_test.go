@@ -40,11 +40,19 @@ func TestOverloadLastsUntilTheLowerThreshold(t *testing.T) {
 				stats: ipvs.Stats{key: {Destinations: map[netip.AddrPort]ipvs.DestinationStats{address: counted}}},
 			})
 		}
-		if got := o.limit(key, "wrr", address, d); got.Reached != test.want {
-			t.Errorf("%s: %+v, want reached %t", name, got, test.want)
-		}
-		if o.limit(key, "lblc", address, d).Reached {
-			t.Errorf("%s: reached with lblc, which ignores the limit", name)
+		for _, c := range []struct {
+			scheduler        string
+			flags            ipvs.Flags
+			reached, refuses bool
+		}{
+			{"wrr", 0, test.want, false}, {"lblc", 0, false, false},
+			{"sh", 0, test.want, test.want}, {"dh", 0, test.want, test.want}, {"mh", fallback("mh"), test.want, false},
+		} {
+			var service ipvs.Service
+			service.Scheduler, service.Flags, service.Destinations = c.scheduler, c.flags, map[netip.AddrPort]ipvs.Destination{address: d}
+			if got := o.limit(key, service, address); got.Reached != c.reached || got.Refuses != c.refuses {
+				t.Errorf("%s: %+v, want %+v", name, got, c)
+			}
 		}
 	}
 }

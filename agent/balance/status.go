@@ -356,7 +356,7 @@ func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *obser
 			Traffic:               traffic(counted.Traffic),
 			ConnectionRate:        counted.Traffic.PerSecond.Connections,
 			SlowStart:             slowStart,
-			Limit:                 b.overloads.limit(key, v.Scheduler, address, destinations[address]),
+			Limit:                 b.overloads.limit(key, seen.table[key], address),
 		}
 	}
 }

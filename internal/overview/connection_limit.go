@@ -8,17 +8,15 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// fullServices returns an outage for each service of this director whose servers are all at upper_threshold. It is no part of
-// the agent's verdict, so it moves no VIP: the same clients would fill the servers through any director.
+// fullServices returns an outage for each service of this director that refuses clients because of upper_threshold. It is no part
+// of the agent's verdict, so it moves no VIP: the same clients would fill the servers through any director.
 func (d inspected) fullServices() (all Problems) {
 	for _, name := range slices.Sorted(maps.Keys(d.VirtualServers)) {
-		servers := d.VirtualServers[name].RealServers
-		address, isFull := firstIfAllFull(servers)
-		if !isFull || !d.hasClientsOf(name) {
+		message := refusalByLimit(d.VirtualServers[name].RealServers)
+		if message == "" || !d.hasClientsOf(name) {
 			continue
 		}
 
-		message := fmt.Sprintf("every real server in service is at its connection limit, such as %s at %s", address, limitText(servers[address]))
 		p := d.problem(spec.WarningConnectionLimit, spec.KindVirtualServer.Named(name), message,
 			fmt.Sprintf("virtual server %s refuses new clients: %s", name, message))
 		p.tier = tierOutage
@@ -28,18 +26,32 @@ func (d inspected) fullServices() (all Problems) {
 	return all
 }
 
-// firstIfAllFull returns the first server that has weight, if all of those have reached their limits.
-func firstIfAllFull(servers map[string]spec.RealServerStatus) (first string, allFull bool) {
+// refusalByLimit says why full servers leave some clients without a server, or returns "".
+func refusalByLimit(servers map[string]spec.RealServerStatus) string {
+	var full, refusing []string
+	hasRoom := false
 	for address, s := range servers {
 		switch {
 		case s.Weight == 0:
 		case !s.Limit.Reached:
-			return "", false
-		case first == "" || address < first:
-			first = address
+			hasRoom = true
+		case s.Limit.Refuses:
+			refusing = append(refusing, address)
+			fallthrough
+		default:
+			full = append(full, address)
 		}
 	}
-	return first, first != ""
+
+	switch {
+	case len(full) > 0 && !hasRoom:
+		address := slices.Min(full)
+		return fmt.Sprintf("every real server in service is at its connection limit, such as %s at %s", address, limitText(servers[address]))
+	case len(refusing) > 0:
+		address := slices.Min(refusing)
+		return fmt.Sprintf("the scheduler has no fallback for the clients of %s, which is at %s", address, limitText(servers[address]))
+	}
+	return ""
 }
 
 // hasClientsOf is false on a backup director, whose servers may be full of synced connections.

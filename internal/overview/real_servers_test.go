@@ -44,6 +44,12 @@ func atLimit() spec.RealServerStatus {
 	}
 }
 
+func refusing() spec.RealServerStatus {
+	s := atLimit()
+	s.Limit.Refuses = true
+	return s
+}
+
 func TestHealthAndTrafficAreSeparateFacts(t *testing.T) {
 	t.Parallel()
 	maintenance := &spec.DrainState{Kind: spec.DrainMaintenance}
@@ -130,7 +136,7 @@ func TestNoShareIsGuessed(t *testing.T) {
 
 	for name, c := range map[string]spec.Cluster{
 		"sed":                   scheduled("sed", even),
-		"sh with a full server": scheduled("sh", statuses{atLimit(), weighted(1, 0)}),
+		"sh with a full server": scheduled("sh", statuses{refusing(), weighted(1, 0)}),
 		"a backup alone":        backupAlone,
 	} {
 		if got := RealServers(c)["web"][1].Share; got != (Share{}) {
@@ -139,7 +145,7 @@ func TestNoShareIsGuessed(t *testing.T) {
 	}
 }
 
-func TestOnlyAServiceWithoutAnyFreeServerIsAnOutage(t *testing.T) {
+func TestOnlyALimitThatRefusesClientsIsAnOutage(t *testing.T) {
 	t.Parallel()
 	free, full := statuses{weighted(1, 0), weighted(1, 0)}, statuses{atLimit(), atLimit()}
 	for name, test := range map[string]struct {
@@ -149,6 +155,7 @@ func TestOnlyAServiceWithoutAnyFreeServerIsAnOutage(t *testing.T) {
 		"all are full":           {full, free, SignBad},
 		"the other has weight 0": {statuses{atLimit(), weighted(0, 0)}, free, SignBad},
 		"one is full":            {statuses{atLimit(), weighted(1, 0)}, free, SignOK},
+		"one is full with sh":    {statuses{refusing(), weighted(1, 0)}, free, SignBad},
 		"full only on a backup":  {free, full, SignOK},
 	} {
 		if got := ProblemsOf(pairWith(test.active, test.backup)).Sign(); got != test.want {

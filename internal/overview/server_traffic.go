@@ -23,6 +23,9 @@ type Traffic struct {
 	Left  uint64
 	// Undo is the command that ends a maintenance.
 	Undo string
+
+	// refuses is that of spec.ConnectionLimit.
+	refuses bool
 }
 
 // TrafficReason is the code of a Traffic.
@@ -129,7 +132,7 @@ func (r serverReport) traffic() Traffic {
 		if r.PersistentConnections > 0 {
 			text += "; keeps " + spec.Count(r.PersistentConnections, "persistent client")
 		}
-		return Traffic{Gets: spec.VerdictNo, Reason: AtLimit, Text: text}
+		return Traffic{Gets: spec.VerdictNo, Reason: AtLimit, Text: text, refuses: r.Limit.Refuses}
 	case !r.Healthy && r.service.FailingOpen:
 		return gets(FailOpen, "failing open")
 	case r.SlowStart:

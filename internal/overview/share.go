@@ -62,9 +62,8 @@ func setShares(servers []RealServer, rates []uint64, scheduler string) {
 
 	basis, parts := Measured, rates
 	if total < max(minMeasuredRate, minMeasuredPerServer*inService) {
-		// A hashing scheduler may refuse the clients of a full server, instead of sending them to the others.
-		hashes := scheduler == "sh" || scheduler == "mh"
-		if hashes && slices.ContainsFunc(servers, func(s RealServer) bool { return s.Traffic.Reason == AtLimit }) {
+		// The other servers do not get the refused clients.
+		if slices.ContainsFunc(servers, func(s RealServer) bool { return s.Traffic.refuses }) {
 			return
 		}
 

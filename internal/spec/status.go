@@ -366,6 +366,7 @@ type ConnectionLimit struct {
 	Upper   uint64 `json:"upper" doc:"upper_threshold"`
 	Lower   uint64 `json:"lower" doc:"a server that has reached the limit gets new clients again below this count"`
 	Reached bool   `json:"reached,omitzero" doc:"the server was seen at upper_threshold, and has not been below the lower count since"`
+	Refuses bool   `json:"refuses,omitzero" doc:"the limit is reached, and a hashing scheduler without its fallback flag gives this server's clients to no other"`
 }
 
 // Leaving describes what the removal of the server waits for. It is "" for a server that is not being removed.
