@@ -35,10 +35,10 @@ func (s *site) detectDrift(t *testing.T) {
 }
 
 func (s *site) mergePullRequests(t *testing.T) {
-	s.follow(t, "pipelines", "Prepare the jobs")
+	s.follow(t, "safe-changes", "Prepare the jobs")
 	s.edit(t, `provider "lvs" \{\n`, strings.TrimSuffix(readFile(t, "examples/guides/pipelines/plan-id.tf"), "}\n"))
-	plan := guide(t, "pipelines", "Plan a pull request").blocks(t, "shell")[0]
-	apply := guide(t, "pipelines", "Apply after the merge").blocks(t, "shell")[0]
+	plan := guide(t, "safe-changes", "Plan a pull request").blocks(t, "shell")[0]
+	apply := guide(t, "safe-changes", "Apply after the merge").blocks(t, "shell")[0]
 
 	// The second pull request builds on the first, and is planned before the first is merged.
 	s.edit(t, `unit = "nginx.service"`, "unit = \"nginx.service\"\nrise = 2")

@@ -46,7 +46,7 @@ func publishedPaths(root string) paths {
 		page:     filepath.Join(root, "templates/guides/benchmarks.md.tmpl"),
 		details:  filepath.Join(root, detailsFile),
 		images:   filepath.Join(root, "docs/images"),
-		choosing: filepath.Join(root, "templates/guides/choosing.md.tmpl"),
+		choosing: filepath.Join(root, "templates/guides/ipvs.md.tmpl"),
 		readme:   filepath.Join(root, "README.md"),
 	}
 }
