@@ -22,7 +22,7 @@ func TestLogsGuideListsAllKeys(t *testing.T) {
 	}
 	_, allowed, _ := strings.Cut(read("../../.golangci.yml"), "allowed-keys:")
 	allowed, _, _ = strings.Cut(allowed, "]")
-	_, table, _ := strings.Cut(read("../../templates/guides/logs.md.tmpl"), "\n## Keys\n")
+	_, table, _ := strings.Cut(read("../../templates/guides/metrics.md.tmpl"), "\n### Log keys\n")
 	keys := regexp.MustCompile(`\w+`).FindAllString(allowed, -1)
 	var explained []string
 	for _, row := range firstGroups("(?m)^\\| (`.*?`) \\|", table) {

@@ -96,11 +96,11 @@ func TestClientsAreServedThroughMaintenanceAndAPowerCut(t *testing.T) {
 	t.Run("removal", func(t *testing.T) { removePackage(t, p.d2) })
 }
 
-// readLog runs the commands of the guide "Logs" on d2, which has seen all that.
+// readLog runs the commands of the guide "Metrics and Logs" on d2, which has seen all that.
 func (p *pair) readLog(t *testing.T) {
 	shell(t, p.d2, "curl --silent --insecure https://198.51.100.12:8443/v1/status | grep 'token is required'")
 	g := guide{machines: map[string]*machine.Machine{"d1": p.d2}}
-	for _, step := range guideSteps(t, "../../../../templates/guides/logs.md.tmpl") {
+	for _, step := range guideSteps(t, "../../../../templates/guides/metrics.md.tmpl") {
 		for _, c := range step.commands {
 			g.run(t, c)
 		}

@@ -18,10 +18,10 @@ func (s *site) useBastion(t *testing.T) {
 	change := func(fall int) {
 		s.edit(t, `name = "proxy-unit"(\nfall = \d)?`, fmt.Sprintf("name = \"proxy-unit\"\nfall = %d", fall))
 	}
-	forward := func() string { return s.follow(t, "bastion", "Forward a port for each director") }
+	forward := func() string { return s.follow(t, "security", "Forward a port for each director") }
 
 	change(2)
-	wantOutput(t, s.follow(t, "bastion", "Use a SOCKS proxy"), "1 changed")
+	wantOutput(t, s.follow(t, "security", "Use a SOCKS proxy"), "1 changed")
 	s.wantDirectPartners(t)
 
 	// The working addresses stay even without partner_endpoint.
@@ -32,7 +32,7 @@ func (s *site) useBastion(t *testing.T) {
 	s.wantDirectPartners(t)
 
 	// Either correction of the provider block repairs a wrong address, although no resource has changed.
-	drift := guide(t, "bastion", "Repair wrong addresses").blocks(t, "text")[0]
+	drift := guide(t, "security", "Forward a port for each director").blocks(t, "text")[0]
 	s.storeTunnelAsPartner(t)
 	s.edit(t, providerBlock, documented)
 	wantOutput(t, forward(), drift, "1 changed")
@@ -54,7 +54,7 @@ func TestFirstApplyThroughTunnel(t *testing.T) {
 	s.copyCredentials(t)
 	s.run(t, admin, "export TF_VAR_interface=eth0; terraform init")
 
-	steps := guide(t, "bastion", "Forward a port for each director")
+	steps := guide(t, "security", "Forward a port for each director")
 	documented := readFile(t, "examples/guides/bastion/provider.tf")
 	s.edit(t, providerBlock, partnerEndpoint.ReplaceAllString(documented, ""))
 	wantOutput(t, s.enter(t, steps.commands(t)...), steps.quoted(t, "Cannot Reach"), "partner_endpoint", "4 added")

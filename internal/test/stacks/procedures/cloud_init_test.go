@@ -53,7 +53,7 @@ func TestCloudInitCertificates(t *testing.T) {
 		s.expireOnDirectors(t, ca, left, "server.pem", "reader.pem", "ca.pem")
 		s.awaitStatus(t, "server.pem expire")
 
-		s.follow(t, "new-hosts", "Renew certificates")
+		s.follow(t, "platforms", "Renew certificates")
 		s.wantSettled(t)
 	}
 
@@ -63,7 +63,7 @@ func TestCloudInitCertificates(t *testing.T) {
 	s.run(t, admin, "for d in d1 d2; do scp -r ca $d:; ssh $d sudo lvs-agent renew --ca ca; done")
 	s.wantSettled(t)
 
-	s.follow(t, "new-hosts", "Replace the CA")
+	s.follow(t, "platforms", "Replace the CA")
 	s.wantSettled(t)
 	s.runWithStatus(t, "d1", "openssl verify -CAfile ca/ca.pem "+agentDirectory+"server.pem", 2)
 }
@@ -79,7 +79,7 @@ func withCloudInitCredentials(t *testing.T) *site {
 	s.write(t, "jq", jqStandIn)
 	s.run(t, admin, "install jq /usr/bin; terraform init")
 
-	s.follow(t, "new-hosts", "Renew certificates")
+	s.follow(t, "platforms", "Renew certificates")
 	s.setUpProxies(t, nginx)
 	s.onBoth(t, "systemctl enable --now lvs-agent")
 	s.run(t, admin, "terraform apply")

@@ -100,6 +100,7 @@ func (s *site) restartAgent(t *testing.T) {
 	s.run(t, "d1", steps.quoted(t, "lvs-agent failover"))
 	s.awaitServer(t, "d2")
 	s.run(t, "d1", steps.quoted(t, "systemctl restart"))
+	s.run(t, "d1", steps.quoted(t, "lvs-agent failover --undo"))
 
 	s.awaitServer(t, "d1")
 	s.wantSettled(t)
