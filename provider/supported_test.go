@@ -10,7 +10,7 @@ import (
 // The guide names the platforms that releases are built for, and the Terraform version that the examples require.
 func TestSupportedVersionsGuideIsAccurate(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../templates/guides/supported.md.tmpl")
+	page, err := os.ReadFile("../templates/guides/installation.md.tmpl")
 	if err != nil {
 		t.Fatal(err)
 	}

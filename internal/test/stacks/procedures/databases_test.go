@@ -32,11 +32,11 @@ func TestPatroniGuide(t *testing.T) {
 	t.Parallel()
 	s := withExample(t, "database-primary", patroni.Stack())
 	s.startService(t)
-	s.addInputs(t, guide(t, "patroni", "Setup").blocks(t, "")[0])
+	s.addInputs(t, guide(t, "database", "Patroni").blocks(t, "")[0])
 	wantNoWarning(t, s.applyExample(t))
 	s.perform(t, "d1", guide(t, "database", "Setup").commands(t)...)
 
-	for _, c := range guide(t, "patroni", "Drill").commands(t) {
+	for _, c := range guide(t, "database", "Patroni drill").commands(t) {
 		s.perform(t, "d2", c)
 	}
 	s.wantSettled(t)
@@ -47,7 +47,7 @@ func TestMariaDBGuide(t *testing.T) {
 	t.Parallel()
 	s := withExample(t, "database-primary", mariadb.MasterMaster())
 	s.startService(t)
-	setup, drill := guide(t, "mariadb", "Setup"), guide(t, "mariadb", "Drill")
+	setup, drill := guide(t, "database", "MariaDB and MySQL"), guide(t, "database", "Master-master")
 
 	// The page's user replaces the one that the stack has created.
 	createUser := strings.ReplaceAll(setup.blocks(t, "sql")[0], "…", "from-the-guide")

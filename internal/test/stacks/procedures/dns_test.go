@@ -12,9 +12,9 @@ func TestDNSGuide(t *testing.T) {
 	t.Parallel()
 	s := withExample(t, "dns-pair", resolver.Unbound())
 	s.startService(t)
-	s.perform(t, "d1", guide(t, "dns", "Setup").commands(t)...)
+	s.perform(t, "d1", guide(t, "gateway", "DNS").commands(t)...)
 
-	drill := guide(t, "dns", "Drill").commands(t)
+	drill := guide(t, "gateway", "DNS drill").commands(t)
 	s.perform(t, "d2", drill[0])
 	s.perform(t, "d1", drill[1:]...)
 	s.wantSettled(t)
@@ -38,11 +38,11 @@ func TestVIPLeavesHostWhoseSecondUnitFails(t *testing.T) {
 	}
 	s.onBoth(t, forwardToUnbound)
 
-	recipe := guide(t, "dns", "Track a second unit")
+	recipe := guide(t, "gateway", "Track a second unit")
 	s.write(t, "terraform.tfvars", `unit = "`+recipe.quoted(t, "dnsmasq")+`"`)
 	s.write(t, "unbound.tf", readFile(t, "examples/guides/dns/unbound.tf"))
 	s.addInputs(t, recipe.blocks(t, "")[0])
-	s.perform(t, "d1", guide(t, "dns", "Setup").commands(t)...)
+	s.perform(t, "d1", guide(t, "gateway", "DNS").commands(t)...)
 
 	drill := recipe.commands(t)
 	s.perform(t, "d2", drill[:2]...)

@@ -13,11 +13,11 @@ func TestGatewayGuide(t *testing.T) {
 	s := withExample(t, "gateway", gateway.NAT())
 	s.startService(t)
 	wantNoWarning(t, s.applyExample(t))
-	setup := guide(t, "gateway", "Setup")
+	setup := guide(t, "gateway", "Gateway")
 	s.perform(t, "d1", setup.commands(t)...)
 	s.awaitOutput(t, "d1", clusterStatus, setup.quoted(t, "test client"))
 
-	drill := guide(t, "gateway", "Drill").commands(t)
+	drill := guide(t, "gateway", "Gateway drill").commands(t)
 	s.perform(t, "d2", drill[0])
 	s.awaitOutput(t, "d1", clusterStatus, "gateway-outside backup active")
 	s.perform(t, "d1", drill[1:]...)

@@ -33,7 +33,7 @@ func (s *site) drainConnection(t *testing.T) {
 	must(t, err)
 
 	// The tutorial's instance is called web.
-	page := strings.ReplaceAll(string(guide(t, "local-services", "Draining connections")), "proxy", "web")
+	page := strings.ReplaceAll(string(guide(t, "proxy", "Draining connections")), "proxy", "web")
 	output, wait := s.start(t, section(drainProgress.ReplaceAllString(page, "…")).commands(t)[0])
 	must(t, lab.Await(t.Context(), func() error { return checkOutput(output.String(), "until the timeout") }))
 	s.awaitServer(t, "d2")
@@ -66,7 +66,7 @@ const listenOnlyOnVIP = `sed -Ei '/listen \[/d; s/listen ([0-9].*;)/listen ` + s
 func (s *site) bindOnlyVIP(t *testing.T) {
 	s.startClient(t, "d1", "d2")
 	ctx, d2 := t.Context(), s.hosts["d2"]
-	order := guide(t, "local-services", "Binding only the VIP").quoted(t, "After=")
+	order := guide(t, "proxy", "Binding only the VIP").quoted(t, "After=")
 
 	s.write(t, "bind.tf", readFile(t, "examples/guides/local-services/nonlocal-bind.tf"))
 	wantNoWarning(t, s.run(t, admin, "terraform apply"))

@@ -131,7 +131,7 @@ func TestVIPLeavesProxyThatListensOnlyOnLoopback(t *testing.T) {
 		must(t, n.CopyFile(t.Context(), repository+"/examples/guides/proxy/listens-on-vip", script))
 	}
 	s.write(t, "listener.tf", readFile(t, "examples/guides/proxy/listener.tf"))
-	s.edit(t, `track_scripts = \{\n`, "track_scripts = {\n"+guide(t, "proxy", "Track that the proxy listens on the VIP").blocks(t, "")[0])
+	s.edit(t, `(?s)track_scripts = \{\n.*?\n  \}\n`, guide(t, "proxy", "Track that the proxy listens on the VIP").blocks(t, "")[0])
 	wantNoWarning(t, s.run(t, admin, "terraform apply"))
 	s.wantSettled(t)
 
