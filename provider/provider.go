@@ -84,9 +84,9 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 	director := accessAttributes("")
 	director["endpoint"] = schema.StringAttribute{Required: true, MarkdownDescription: endpointDescription}
 	director["partner_endpoint"] = schema.StringAttribute{Optional: true, MarkdownDescription: "URL at which the other directors reach " +
-		"this one. Set it if `endpoint` is a [tunnel](guides/bastion.md) or a NAT address that only Terraform can use."}
+		"this one. Set it if `endpoint` is a [tunnel](guides/security.md#access-through-a-bastion) or a NAT address that only Terraform can use."}
 	director["host_id"] = schema.StringAttribute{Optional: true, MarkdownDescription: "ID of the VM resource, if this configuration " +
-		"[creates the host](guides/new-hosts.md). An apply that creates or replaces the host then waits for its agent and configures it."}
+		"[creates the host](guides/platforms.md#hosts-that-terraform-creates). An apply that creates or replaces the host then waits for its agent and configures it."}
 
 	attributes := accessAttributes(each)
 	maps.Copy(attributes, map[string]schema.Attribute{
@@ -129,7 +129,7 @@ func (*lvsProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *pr
 		},
 		"plan_id": schema.StringAttribute{
 			Optional: true,
-			MarkdownDescription: "A value that is unique to one plan, by which directors recognize a [saved plan](guides/pipelines.md) " +
+			MarkdownDescription: "A value that is unique to one plan, by which directors recognize a [saved plan](guides/safe-changes.md#pipelines) " +
 				"when it is applied. Set it from an input variable. There is no environment variable, because a saved plan would not " +
 				"store it. If it is unset or empty, directors infer the plan.",
 		},

@@ -71,7 +71,7 @@ variable "require_vip" {
 }
 
 variable "recommended" {
-  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync. Defaults to `true`. An explicit `true` also keeps expire_nodest_conn in lvs_ipvs_settings, and implies require_vip except with nat."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/guarantee.md#defaults), such as connection sync. Defaults to `true`. An explicit `true` also keeps expire_nodest_conn in lvs_ipvs_settings, and implies require_vip except with nat."
   type        = bool
   default     = null
 }

@@ -76,7 +76,7 @@ variable "require_vip" {
 }
 
 variable "recommended" {
-  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/guarantee.md#defaults), such as connection sync."
   type        = bool
   default     = true
   nullable    = false

@@ -96,7 +96,7 @@ variable "expire_nodest_conn" {
 }
 
 variable "recommended" {
-  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/guarantee.md#defaults), such as connection sync."
   type        = bool
   default     = true
   nullable    = false

@@ -56,7 +56,7 @@ variable "track_service_weight" {
 }
 
 variable "recommended" {
-  description = "Whether the directors derive [safe defaults](../../../docs/guides/defaults.md), such as connection sync."
+  description = "Whether the directors derive [safe defaults](../../../docs/guides/guarantee.md#defaults), such as connection sync."
   type        = bool
   default     = true
   nullable    = false

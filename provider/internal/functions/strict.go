@@ -34,7 +34,7 @@ func (strictFunction) Definition(_ context.Context, _ function.DefinitionRequest
 		Summary: "Reject unknown attribute names in a nested value",
 		MarkdownDescription: "Returns the value unchanged, or fails if it contains a name that the attribute's schema " +
 			"does not define. Use it for a value that is not written in the configuration, such as decoded YAML, in which the " +
-			"provider [cannot find a misspelled name](../guides/limits.md#misspelled-attribute-names).",
+			"provider [cannot find a misspelled name](../guides/safe-changes.md#misspelled-attribute-names).",
 		Parameters: []function.Parameter{
 			function.StringParameter{Name: "attribute", MarkdownDescription: "Resource type and attribute name, " +
 				"separated by a dot, such as `lvs_virtual_server.health_check`."},

@@ -52,7 +52,7 @@ var databaseTexts = map[spec.DatabaseEngine]struct{ check, user, database, roles
 	},
 	spec.MySQL: {
 		check:    "MySQL or MariaDB check. Passes if the server accepts a login and a query, and has the `role`.",
-		user:     "User to log in as. It needs no privileges, except to [detect stopped replication, lag or a lost quorum](../guides/mariadb.md#setup).",
+		user:     "User to log in as. It needs no privileges, except to [detect stopped replication, lag or a lost quorum](../guides/database.md#mariadb-and-mysql).",
 		database: "Database to connect to. If unset, none is selected.",
 		roles:    "`primary` or `writable` (`read_only` is off), or `replica` (`read_only` is on)",
 	},

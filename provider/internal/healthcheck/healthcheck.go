@@ -18,7 +18,7 @@ type Object struct {
 
 const requireVIPDescription = "Whether a server must also respond on the VIP, reached by direct routing or through the tunnel as " +
 	"clients reach it. A server that has lost the VIP otherwise passes the check and drops its share of connections. Not supported " +
-	"with `nat` or on a service by firewall mark. See [Checking the VIP](../guides/health-checks.md#checking-the-vip)."
+	"with `nat` or on a service by firewall mark. See [Derived probes](../guides/health-checks.md#derived-probes)."
 
 // The attribute differs only in the default of require_vip, because a real server does not know whether its service is recommended.
 var (

@@ -5,7 +5,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 )
 
-const patroniDescription = "Lets [Patroni](../guides/patroni.md) on the database's host decide whether it is the primary. " +
+const patroniDescription = "Lets [Patroni](../guides/database.md#patroni) on the database's host decide whether it is the primary. " +
 	"Requires `role = \"primary\"`."
 
 var patroniCheck = attribute.NewObject(spec.DefaultPatroniCheck, func(v *spec.PatroniCheck) attribute.Fields {
@@ -14,6 +14,6 @@ var patroniCheck = attribute.NewObject(spec.DefaultPatroniCheck, func(v *spec.Pa
 		"tls":  tlsCheck.Field(&v.TLS, "Enables HTTPS. `tls = {}` verifies Patroni's certificate. If unset, requests are unencrypted."),
 		"dcs_endpoints": attribute.StringListField(&v.DCSEndpoints, "IP address and port of each member of Patroni's configuration store, "+
 			"such as `192.0.2.20:2379`. A leader that reaches neither their majority nor another director "+
-			"[fails early](../guides/patroni.md#partitions). Only for `lvs_check_script`."),
+			"[fails early](../guides/database.md#failures-and-partitions). Only for `lvs_check_script`."),
 	}
 })

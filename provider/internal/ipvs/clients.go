@@ -37,7 +37,7 @@ var clientRateObject = attribute.NewObject(nil, func(v *spec.ClientRate) attribu
 
 func clientsAttribute() schema.Attribute {
 	return clientsObject.Single("Drops the packets of all clients outside the listed networks, including those of open connections. " +
-		"Requires nftables. See [Allowed Clients](../guides/allowed-clients.md). By default, all clients are accepted.")
+		"Requires nftables. See [Allowed clients](../guides/ipvs.md#allowed-clients). By default, all clients are accepted.")
 }
 
 func allowedNetworks(list types.List) (all []netip.Prefix) {

@@ -32,5 +32,5 @@ func failOpenAttribute() schema.Attribute {
 		"servers that all fail together often still work. `{}` does so only while no server passes. Drained servers and those " +
 		"with weight 0 get no traffic even then. Not allowed for a service that must cut a failed server off, such as a database " +
 		"writer (`on_failure = \"remove\"` with `drain_timeout = \"0s\"`). If unset, `recommended` derives a [narrow " +
-		"form](../guides/defaults.md), which keeps only the servers that passed last, and only if their check may be at fault.")
+		"form](../guides/guarantee.md#defaults), which keeps only the servers that passed last, and only if their check may be at fault.")
 }

@@ -103,7 +103,7 @@ func realServerGroupSchema(ctx context.Context) schema.Schema {
 					"Servers that are removed from the map are drained. Exactly one of `servers` and `discovery` is required.",
 			},
 			"discovery": discoveryObject.Single("Has each director find the servers in DNS or in a file. The servers that it finds " +
-				"are not in the Terraform state, and are not drift. See [Real Servers from DNS or a File](../guides/discovery.md)."),
+				"are not in the Terraform state, and are not drift. See [Discovery](../guides/maintenance.md#discovery)."),
 			"meant":           suppressibleOfServers.Attribute(),
 			"timeouts":        lifecycle.TimeoutsAttribute(ctx, serverTimeoutNotes),
 			"directors":       placement.DirectorsAttribute(),

@@ -17,5 +17,5 @@ var sourceNATObject = attribute.NewObject(nil, func(v *spec.SourceNAT) attribute
 func sourceNATAttribute() schema.Attribute {
 	return sourceNATObject.Single("With `forwarding_method = \"nat\"`, also replaces the client's address, so that real servers " +
 		"need no change and can be on any routed network. They do not see client addresses. `{}` uses the VIP as the source. " +
-		"Requires nftables. See [Source NAT](../guides/source-nat.md). Disabled by default.")
+		"Requires nftables. See [Source NAT](../guides/ipvs.md#source-nat). Disabled by default.")
 }

@@ -257,7 +257,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"source_nat":  sourceNATAttribute(),
 			"clients":     clientsAttribute(),
 			"persistence": persistenceAttribute(),
-			"recommended": attribute.Bool(true, "Whether the directors [derive what keeps the traffic safe](../guides/defaults.md) where you "+
+			"recommended": attribute.Bool(true, "Whether the directors [derive what keeps the traffic safe](../guides/guarantee.md#defaults) where you "+
 				"omit it: connection sync, probes of the servers, a narrow `fail_open`, and sysctls such as the forwarding for `nat`. "+
 				"`false` is plain IPVS, which an agent of 0.9.0 requires."),
 			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+

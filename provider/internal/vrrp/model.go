@@ -340,7 +340,7 @@ func instanceSchema(ctx context.Context) schema.Schema {
 			"track_primary_interface": attribute.OptionalBool("Whether the instance is in `fault` while its `interface` is " +
 				"down or has no carrier. Defaults to `true`. Set it to `false` if adverts use a direct cable, and note the " +
 				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
-			"recommended": attribute.Bool(true, "Whether the directors [derive the safe value](../guides/defaults.md) of `yield_on`, "+
+			"recommended": attribute.Bool(true, "Whether the directors [derive the safe value](../guides/guarantee.md#defaults) of `yield_on`, "+
 				"`drain_timeout`, `checksum_compatibility` and a tracker's `weight` and `proves_service` where you omit them. `false` is "+
 				"plain VRRP, which an agent of 0.9.0 requires."),
 			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its check succeeds"),
@@ -354,18 +354,18 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"primary, because a replica has been promoted, or because it was a replica and restarted writable. If unset, " +
 					"`recommended` derives it where any working backup can take the clients. With `[]`, these failures move the VIPs " +
 					"only through the trackers' weights, as in keepalived. See " +
-					"[Following the service](../guides/local-services.md#following-the-service).",
+					"[Following the service](../guides/proxy.md#following-the-service).",
 			},
 			"drain_timeout": attribute.OptionalDuration("How long open TCP connections to a program on the director, such as a " +
 				"proxy, may continue there after a planned move of the VIPs. The new active director forwards their packets " +
 				"meanwhile. Connections that remain at the timeout are reset, and `0s` resets them immediately. If unset, `recommended` " +
 				"derives `5m` for a stateless service and `0s` for any other. Otherwise, a move breaks them without a reset. See [Draining " +
-				"connections](../guides/local-services.md#draining-connections)."),
+				"connections](../guides/proxy.md#draining-connections)."),
 			"service_ports": schema.ListAttribute{
 				ElementType: types.StringType,
 				Optional:    true,
 				MarkdownDescription: "Ports on which clients reach a program on the directors through the VIPs, such as `[443, " +
-					"\"53/udp\"]`, up to 64. A backup director [probes them](../guides/serving.md#the-witness), so that status " +
+					"\"53/udp\"]`, up to 64. A backup director [probes them](../guides/serving.md#test-connections), so that status " +
 					"can report an outage, and status and `lvs-agent doctor` check that the host firewall passes them. To also " +
 					"fail over when a program stops listening, track a check of its port. Defaults to the local ports that the " +
 					"tracked check scripts with `proves_service` probe, except those of `http` and `grpc` probes other than 80 " +

@@ -36,7 +36,7 @@ func weightField(v *spec.Track) attribute.Field {
 		"and a negative weight lowers it while the tracker fails. It causes a failover only if it outweighs the gap between the " +
 		"members' priorities, or through `yield_on`. With 0, a failure puts the instance in `fault`, where this director does not " +
 		"take the VIPs even if no other one can. Defaults to `0`. With `recommended`, the failed check of a stateless service " +
-		"that still runs [drops the priority to 1](../guides/defaults.md) instead.")
+		"that still runs [drops the priority to 1](../guides/guarantee.md#defaults) instead.")
 
 	read := func(value types.Int64, _ spec.Track) spec.Track {
 		t := *v
