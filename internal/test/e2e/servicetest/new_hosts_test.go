@@ -108,6 +108,7 @@ func newCloud(t *testing.T, network *lab.Network) *cloud {
 	must(t, err)
 	must(t, c.tf.AddTLSProvider("../../../.."), os.CopyFS(c.tf.Dir(), os.DirFS("testdata/new-hosts")))
 	copyFile(t, "testdata/echo.tf", filepath.Join(c.tf.Dir(), "echo.tf"))
+	copyFile(t, "testdata/sync.tf", filepath.Join(c.tf.Dir(), "sync.tf"))
 	return c
 }
 

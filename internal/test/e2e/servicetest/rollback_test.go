@@ -26,7 +26,7 @@ const (
 func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	p := newReleasedPair(t)
+	p := newReleasedPair(t, "sync.tf")
 	defer p.logJournals(t)
 	wantNoLoss := openEchoTraffic(t, p.clientHost)
 
@@ -48,10 +48,34 @@ func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 	p.wantNoChanges(t, "terraform")
 }
 
-func TestRollbackFromABackupBreaksNoConnection(t *testing.T) {
+// The connections are opened while nothing syncs them, and then pass from the default sync to that of the runbook.
+func TestUpgradeToTheDefaultsAndRollbackBreakNoConnection(t *testing.T) {
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
 	t.Parallel()
 	p := newReleasedPair(t)
+	defer p.logJournals(t)
+	wantNoLoss := openEchoTraffic(t, p.clientHost)
+
+	p.upgrade(t, p.d2)
+	p.upgrade(t, p.d1)
+	p.applyRecommended(t)
+	p.failOverAndBack(t)
+
+	p.addFile(t, "sync.tf")
+	p.guide.run(t, guideCommand{prompt: "$", line: "terraform apply", prints: "1 added, 0 changed, 0 destroyed"})
+	p.turnOffRecommended(t)
+	p.applyRecommended(t)
+	p.rollBack(t, p.d2, "Roll back the agent")
+	p.rollBack(t, p.d1, "Roll back the agent")
+
+	wantNoLoss()
+	p.wantNoChanges(t, "terraform")
+}
+
+func TestRollbackFromABackupBreaksNoConnection(t *testing.T) {
+	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
+	t.Parallel()
+	p := newReleasedPair(t, "sync.tf")
 	defer p.logJournals(t)
 	wantNoLoss := openEchoTraffic(t, p.clientHost)
 
@@ -77,7 +101,8 @@ type releasedPair struct {
 	oldTerraform string
 }
 
-func newReleasedPair(t *testing.T) *releasedPair {
+// newReleasedPair applies the echo service, and these other files of testdata.
+func newReleasedPair(t *testing.T, files ...string) *releasedPair {
 	t.Helper()
 	old, oldTerraform := releasedPackage(t), withReleasedProvider(t)+"terraform"
 	network := lab.Start(t)
@@ -95,12 +120,20 @@ func newReleasedPair(t *testing.T) *releasedPair {
 	p.guide = newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), tutorialExample, p.running...)
 	copyFile(t, "testdata/vip.tf", filepath.Join(p.guide.shell.Dir(), "main.tf"))
 	copyFile(t, "testdata/echo.tf", filepath.Join(p.guide.shell.Dir(), "web.tf"))
+	for _, name := range files {
+		p.addFile(t, name)
+	}
 	for _, line := range []string{copyCredentials(t), "terraform init", oldTerraform + " apply"} {
 		p.guide.run(t, guideCommand{prompt: "$", line: line})
 	}
 	p.waitForHolder(t, "d1")
 	p.waitUntilWell(t)
 	return p
+}
+
+func (p *releasedPair) addFile(t *testing.T, name string) {
+	t.Helper()
+	copyFile(t, filepath.Join("testdata", name), filepath.Join(p.guide.shell.Dir(), name))
 }
 
 func (p *releasedPair) upgrade(t *testing.T, m *machine.Machine) {
