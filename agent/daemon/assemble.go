@@ -172,7 +172,7 @@ func (a *assembler) assembleBalancing() {
 		ExpiresTemplates: func() bool { return s.Settings.ExpiresTemplates() },
 		Flows:            func(key spec.ServerKey) (uint64, bool) { return conntable.Flows(a.connectionTable(), s.Running(), key) },
 		ProbeTemplates: func(key spec.ServerKey) uint64 {
-			return conntable.TemplatesOf(a.connectionTable(), s.Running(), key, s.DirectorAddresses())
+			return conntable.ProbeTemplates(a.connectionTable(), s.Running(), key, s.DirectorAddresses())
 		},
 
 		Observer: s.Learner,

@@ -23,8 +23,9 @@ func Flows(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey) (n uint
 	})
 }
 
-// TemplatesOf counts the persistence templates that certainly lead some clients to a real server. It finds none in a large table.
-func TemplatesOf(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey, clients map[netip.Addr]bool) uint64 {
+// ProbeTemplates counts the persistence templates that certainly lead only the probes of directors to a real server. It finds none
+// in a large table.
+func ProbeTemplates(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey, directors map[netip.Addr]bool) uint64 {
 	// The template of a service with several ports has only the server's address.
 	sharesAddress := false
 	for other := range d.RealServers[server.VirtualServer] {
@@ -35,7 +36,10 @@ func TemplatesOf(table iter.Seq[Entry], d spec.Desired, server spec.ServerKey, c
 	services := indexServices(d)
 	n, _ := count(table, func(e Entry) bool {
 		leadsThere := e.Server == server.Address || e.Server == anyPort && !sharesAddress
-		return e.IsTemplate() && leadsThere && clients[e.Client.Addr()] && services.of(e) == server.VirtualServer
+
+		// A probe completes no handshake, so an assured template is that of a real client on the director.
+		isProbe := directors[e.Client.Addr()] && e.State != "ASSURED"
+		return e.IsTemplate() && leadsThere && isProbe && services.of(e) == server.VirtualServer
 	})
 	return n
 }

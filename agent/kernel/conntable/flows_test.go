@@ -38,8 +38,8 @@ UDP CB007101 C352 C0000264 0035 0A000001 0035 UDP LOCAL 30
 	}
 }
 
-func TestTemplatesOfSomeClientsOnOneServer(t *testing.T) {
-	const anyPort = "TCP C000020C 0000 C0000264 0050 0A000001 0000 ASSURED LOCAL 300\n"
+func TestProbeTemplatesAreOnlyThoseOfDirectorsOnOneServer(t *testing.T) {
+	const anyPort = "TCP C000020C 0000 C0000264 0050 0A000001 0000 NONE LOCAL 300\n"
 	server := spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort("10.0.0.1:80")}
 	witness := map[netip.Addr]bool{netip.MustParseAddr("192.0.2.12"): true}
 
@@ -47,12 +47,13 @@ func TestTemplatesOfSomeClientsOnOneServer(t *testing.T) {
 		table, other string
 		want         uint64
 	}{
-		"the witness's":              {"TCP C000020C 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300\n", "10.0.0.1:81", 1},
+		"the witness's":              {"TCP C000020C 0000 C0000264 0050 0A000001 0050 NONE LOCAL 300\n", "10.0.0.1:81", 1},
+		"a program on the witness":   {"TCP C000020C 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300\n", "10.0.0.2:80", 0},
 		"a connection":               {"TCP C000020C C352 C0000264 0050 0A000001 0050 FIN_WAIT LOCAL 100\n", "10.0.0.2:80", 0},
-		"a client's":                 {"TCP CB007101 0000 C0000264 0050 0A000001 0050 ASSURED LOCAL 300\n", "10.0.0.2:80", 0},
-		"of another service":         {"TCP C000020C 0000 C0000264 01BB 0A000001 0050 ASSURED LOCAL 300\n", "10.0.0.2:80", 0},
-		"on another host":            {"TCP C000020C 0000 C0000264 0050 0A000002 0050 ASSURED LOCAL 300\n", "10.0.0.2:80", 0},
-		"on another port":            {"TCP C000020C 0000 C0000264 0050 0A000001 0051 ASSURED LOCAL 300\n", "10.0.0.1:81", 0},
+		"a client's":                 {"TCP CB007101 0000 C0000264 0050 0A000001 0050 NONE LOCAL 300\n", "10.0.0.2:80", 0},
+		"of another service":         {"TCP C000020C 0000 C0000264 01BB 0A000001 0050 NONE LOCAL 300\n", "10.0.0.2:80", 0},
+		"on another host":            {"TCP C000020C 0000 C0000264 0050 0A000002 0050 NONE LOCAL 300\n", "10.0.0.2:80", 0},
+		"on another port":            {"TCP C000020C 0000 C0000264 0050 0A000001 0051 NONE LOCAL 300\n", "10.0.0.1:81", 0},
 		"without a port":             {anyPort, "10.0.0.2:80", 1},
 		"without a port, one of two": {anyPort, "10.0.0.1:81", 0},
 	} {
@@ -60,7 +61,7 @@ func TestTemplatesOfSomeClientsOnOneServer(t *testing.T) {
 			VirtualServers: map[string]spec.VirtualServer{"web": {Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP}},
 			RealServers:    spec.Servers[spec.RealServer]{"web": {server.Address: {}, netip.MustParseAddrPort(c.other): {}}},
 		}
-		if n := TemplatesOf(Parse(strings.NewReader(c.table)), d, server, witness); n != c.want {
+		if n := ProbeTemplates(Parse(strings.NewReader(c.table)), d, server, witness); n != c.want {
 			t.Errorf("%s: %d templates, want %d", name, n, c.want)
 		}
 	}
