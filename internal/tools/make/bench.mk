@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if the last three runs (bench.Runs) are of one agent version, and agree.
-BENCHMARKS := vrrp tracker failures reboot ipvs check nftables datapath overload api status witness discovery provider growth
+BENCHMARKS := vrrp tracker failures balancer reboot ipvs check nftables datapath overload api status witness discovery provider growth
 BENCH_PAGE  = $(GO) run ./internal/tools/bench/cmd/bench-page
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
@@ -35,9 +35,18 @@ bench-vrrp: NEEDED += stress-ng:stress-ng
 bench-vrrp: needed build $(TOOLS)/frr ## compare VRRP with keepalived and FRR (as root): failover, CPU, memory and load; BENCH='-parts flood', '-parts load -load 5m'
 	@$(GO) build -o bin/bench-vrrp ./internal/tools/bench/cmd/bench-vrrp && bin/bench-vrrp $(BENCH)
 
-.PHONY: bench-reboot
-bench-reboot: needed build ## reboot two guests with systemd (as root): broken connections compared with keepalived, and the cost of learning 100,000
+.PHONY: bench-package
+bench-package:
 	@$(MAKE) packages PACKAGES=bin/bench-package PACKAGE_ARCHS="$$($(GO) env GOARCH)" PACKAGE_FORMATS=deb $(if $(LVS_UNPATCHED_GO),GOTOOLCHAIN=local) >/dev/null
+
+.PHONY: bench-balancer
+bench-balancer: NEEDED := $(GUEST_NEEDS) keepalived:keepalived mmdebstrap:mmdebstrap mke2fs:e2fsprogs
+bench-balancer: needed terraform build bench-package ## compare what clients of an IPVS service see in failures with keepalived (as root); BENCH='-rows vip,crash'
+	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-balancer && \
+	  bin/bench-balancer -terraform '$(TERRAFORM)' -package bin/bench-package/*.deb $(BENCH)
+
+.PHONY: bench-reboot
+bench-reboot: needed build bench-package ## reboot two guests with systemd (as root): broken connections compared with keepalived, and the cost of learning 100,000
 	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-reboot && bin/bench-reboot -package bin/bench-package/*.deb $(BENCH)
 
 .PHONY: bench-tracker

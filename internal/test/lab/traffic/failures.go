@@ -32,6 +32,15 @@ func (l *failureLog) total() (n int) {
 	return n
 }
 
+func (l *failureLog) latest() (sent time.Time) {
+	for _, g := range *l {
+		if g.last.After(sent) {
+			sent = g.last
+		}
+	}
+	return sent
+}
+
 // describe uses UTC, like the logs of the lab's agents.
 func (l *failureLog) describe() string {
 	const clock = "15:04:05.000"

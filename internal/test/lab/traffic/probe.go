@@ -111,6 +111,13 @@ func (p *Probe) Failures() int {
 	return p.failures.total()
 }
 
+// LastFailure returns when the latest failed request was sent, or the zero time.
+func (p *Probe) LastFailure() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.failures.latest()
+}
+
 // Causes describes when and how requests failed.
 func (p *Probe) Causes() string {
 	p.mu.Lock()

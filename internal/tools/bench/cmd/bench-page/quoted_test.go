@@ -28,8 +28,9 @@ func TestEveryResultIsQuotedByAPage(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if diff := cmp.Diff(quoted, partsIn(t, filepath.Join(root, bench.PublishedDir))); diff != "" {
-		t.Errorf("result files (-quoted by the README or a guide +committed):\n%s", diff)
+	committed := partsIn(t, filepath.Join(root, bench.PublishedDir))
+	if diff := cmp.Diff(quoted, distinct(slices.Concat(committed, awaited))); diff != "" {
+		t.Errorf("result files (-quoted by the README or a guide +committed or awaited):\n%s", diff)
 	}
 }
 

@@ -13,6 +13,34 @@ func withMetric(metric string, rows []row) []row {
 	return slices.DeleteFunc(rows, func(w row) bool { return w.metric != metric })
 }
 
+// scenarios returns a part's rows without its controls and without the size of the configurations.
+func (r *results) scenarios(part string) []row {
+	return slices.DeleteFunc(r.rows(part), func(w row) bool { return w.ControlBelow > 0 || w.metric == "lines" })
+}
+
+// confirmed reports whether each row's comparison with keepalived is published.
+func confirmed(rows []row) bool {
+	return len(rows) > 0 && !slices.ContainsFunc(rows, func(w row) bool { return w.withheld[keepalived] != "" })
+}
+
+// tally counts the outcomes of all comparisons with keepalived in a sentence, so that a summary selects none of them.
+func tally(rows []row) string {
+	winners, withheld := map[string]int{}, 0
+	for _, w := range rows {
+		if _, published := w.median(keepalived); published {
+			winners[w.winner()]++
+		} else {
+			withheld++
+		}
+	}
+
+	text := fmt.Sprintf("the agent wins %d, keepalived wins %d, and they tie in %d", winners[bench.Agent], winners[keepalived], winners[""])
+	if withheld > 0 {
+		text += fmt.Sprintf(" (%d withheld)", withheld)
+	}
+	return text
+}
+
 // won reports whether the rows support a sentence that claims an advantage, and warns if they do not.
 func (r *results) won(rows []row) bool {
 	won := len(rows) > 0

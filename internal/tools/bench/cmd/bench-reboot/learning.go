@@ -16,15 +16,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench/vms"
 )
 
 // measureLearning reboots d2 while d1 serves more and more connections.
 func measureLearning(ctx context.Context, s settings, r *bench.Report) error {
 	return withSite(ctx, installAgent(s), func(at *site) error {
-		if err := at.reboot(ctx, at.directors[1]); err != nil {
+		if err := at.reboot(ctx, at.Directors[1]); err != nil {
 			return err
 		}
-		empty, err := anonymousMemory(ctx, at.directors[1])
+		empty, err := anonymousMemory(ctx, at.Directors[1])
 		reported := 0
 		for _, n := range []int{10_000, 100_000} {
 			if err != nil {
@@ -41,10 +42,10 @@ func measureLearning(ctx context.Context, s settings, r *bench.Report) error {
 // reportConnections sends sync messages for some established connections, as a third director would.
 func (s *site) reportConnections(ctx context.Context, from, to int) (err error) {
 	const perMessage, pause = 40, 10 * time.Millisecond
-	if err := s.client.IP(ctx, "route replace 224.0.0.0/4 dev eth0"); err != nil {
+	if err := s.Client.IP(ctx, "route replace 224.0.0.0/4 dev eth0"); err != nil {
 		return err
 	}
-	group, err := s.client.DialContext(ctx, "udp", "224.0.0.81:8848")
+	group, err := s.Client.DialContext(ctx, "udp", "224.0.0.81:8848")
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ var learnedLine = regexp.MustCompile(`learned the connections of another directo
 
 // learn reboots d2 and reports what it takes to get n connections back.
 func (s *site) learn(ctx context.Context, n int, empty float64, r *bench.Report) (err error) {
-	d2 := s.directors[1]
+	d2 := s.Directors[1]
 	gap, stop, err := s.watchAdverts()
 	if err != nil {
 		return err
@@ -77,8 +78,8 @@ func (s *site) learn(ctx context.Context, n int, empty float64, r *bench.Report)
 		return err
 	}
 	var match []string
-	for deadline := time.Now().Add(waitTimeout); match == nil; time.Sleep(3 * time.Second) {
-		journal, err := shell(ctx, d2, "journalctl --boot --unit=lvs-agent --output=cat")
+	for deadline := time.Now().Add(vms.WaitTimeout); match == nil; time.Sleep(3 * time.Second) {
+		journal, err := vms.Shell(ctx, d2, "journalctl --boot --unit=lvs-agent --output=cat")
 		if match = learnedLine.FindStringSubmatch(journal); err != nil || time.Now().After(deadline) {
 			return errors.Join(fmt.Errorf("d2 has not learned the connections:\n%s", journal), err)
 		}
@@ -99,7 +100,7 @@ func (s *site) watchAdverts() (longest func() time.Duration, stop func() error, 
 	const protocolAt, vrrp = 14 + 9, 112
 	var last time.Time
 	var gap atomic.Int64
-	stop, err = traffic.Capture(s.client, unix.ETH_P_IP, func(at time.Time, frame []byte) {
+	stop, err = traffic.Capture(s.Client, unix.ETH_P_IP, func(at time.Time, frame []byte) {
 		if len(frame) <= protocolAt || frame[protocolAt] != vrrp {
 			return
 		}
@@ -116,7 +117,7 @@ func anonymousMemory(ctx context.Context, m *machine.Machine) (bytes float64, er
 }
 
 func number(ctx context.Context, m *machine.Machine, script string) (float64, error) {
-	output, err := shell(ctx, m, script)
+	output, err := vms.Shell(ctx, m, script)
 	if err != nil {
 		return 0, err
 	}

@@ -6,48 +6,37 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"os"
-	"path/filepath"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench/vms"
 )
 
-// settings are the flags, and the credentials.
+// settings are the flags.
 type settings struct {
-	agent, deb  string
+	agent       *vms.Agent
 	connections int
-	// ca is the directory of the CA that the directors share, so that they can read each other.
-	ca string
 }
 
 func main() { bench.Main("bench-reboot", run) }
 
 func run(ctx context.Context) (status int, err error) {
-	var s settings
+	s := settings{agent: vms.AgentFlags()}
 	known := []string{"connections", "learning"}
 	parts := bench.PartsFlag("reboot", known, known)
-	flag.StringVar(&s.agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's program, for its version and the certificates")
-	flag.StringVar(&s.deb, "package", "", "the agent's Debian package")
 	flag.IntVar(&s.connections, "connections", 1000, "busy connections, and as many idle ones, spread over the four services")
 	flag.Parse()
 	wanted, err := parts.Wanted()
 	switch {
 	case err != nil:
 		return 0, err
-	case s.deb == "" || s.connections < len(services):
-		return 0, errors.New("give -package, and -connections of 4 or more")
-	case !lab.HasRoot():
-		return 0, errors.New("the machines need network namespaces, and so root")
+	case s.connections < len(services):
+		return 0, errors.New("-connections must be at least 4")
 	}
 
-	if s.ca, err = os.MkdirTemp("", "lvs-bench-reboot-"); err != nil {
+	if err := s.agent.Prepare(ctx); err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(s.ca)) }()
-	if err := s.runAgent(ctx, "ca", "create", s.ca); err != nil {
-		return 0, err
-	}
+	defer func() { err = errors.Join(err, s.agent.Close()) }()
 
 	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
 		if part == "learning" {

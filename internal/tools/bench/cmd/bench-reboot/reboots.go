@@ -49,14 +49,14 @@ func (s *site) rebootInTurn(ctx context.Context, n int) (lost losses, err error)
 	var endpoints []netip.AddrPort
 	var busy []*traffic.Connections
 	for _, v := range services {
-		c, err := traffic.Connect(ctx, s.client, v.at, n)
+		c, err := traffic.Connect(ctx, s.Client, v.at, n)
 		if err != nil {
 			return lost, err
 		}
 		defer c.Close()
 		endpoints, busy = append(endpoints, v.at), append(busy, c)
 	}
-	idle, err := traffic.OpenIdle(ctx, s.client, endpoints, n)
+	idle, err := traffic.OpenIdle(ctx, s.Client, endpoints, n)
 	defer func() {
 		for _, conn := range idle {
 			_ = conn.Close()
@@ -66,13 +66,13 @@ func (s *site) rebootInTurn(ctx context.Context, n int) (lost losses, err error)
 		return lost, err
 	}
 	time.Sleep(syncTime)
-	if known, err := number(ctx, s.directors[1], "grep -c ESTABLISHED /proc/net/ip_vs_conn"); known < float64(2*len(idle)) {
+	if known, err := number(ctx, s.Directors[1], "grep -c ESTABLISHED /proc/net/ip_vs_conn"); known < float64(2*len(idle)) {
 		return lost, errors.Join(fmt.Errorf("connection sync does not work: the backup knows %.0f connections", known), err)
 	}
 
-	churn := traffic.StartChurn(ctx, s.client, endpoints, churnInterval)
-	if err = s.reboot(ctx, s.directors[1]); err == nil {
-		err = s.reboot(ctx, s.directors[0])
+	churn := traffic.StartChurn(ctx, s.Client, endpoints, churnInterval)
+	if err = s.reboot(ctx, s.Directors[1]); err == nil {
+		err = s.reboot(ctx, s.Directors[0])
 	}
 	_, failures := churn.Stop()
 	if err != nil {

@@ -8,13 +8,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/machine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench/vms"
 )
-
-// waitTimeout bounds each wait for the directors.
-const waitTimeout = 3 * time.Minute
 
 // service is an echo service on a VIP. Its real servers listen on port 7.
 type service struct {
@@ -41,54 +38,32 @@ var priorities = [2]int{150, 100}
 
 // site is a client, two directors and two real servers on one network.
 type site struct {
-	network   *lab.Network
-	client    *lab.Host
-	directors [2]*machine.Machine
-	serving   sync.WaitGroup
-}
-
-func addressesOf(host int) []netip.Prefix {
-	return []netip.Prefix{netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", host)), netip.MustParsePrefix(fmt.Sprintf("2001:db8::%d/64", host))}
+	*vms.Site
+	serving sync.WaitGroup
 }
 
 // withSite boots a site, has install set up each director, and calls measure when d1 is active.
 func withSite(ctx context.Context, install installer, measure func(*site) error) (err error) {
 	s := &site{}
-	if s.network, err = lab.NewNetwork(ctx); err != nil {
+	if s.Site, err = vms.Boot(ctx); err != nil {
 		return err
 	}
 	running, stop := context.WithCancel(ctx)
 	defer func() {
 		stop()
 		s.serving.Wait()
-		for _, d := range s.directors {
-			if d != nil {
-				err = errors.Join(err, d.PowerCut())
-			}
-		}
-		err = errors.Join(err, s.network.Close())
+		err = errors.Join(err, s.Close())
 	}()
-	if s.client, err = s.network.AddHost("client", addressesOf(1)...); err != nil {
-		return err
-	}
-	for i := range s.directors {
-		if s.directors[i], err = machine.Add(s.network, fmt.Sprintf("d%d", i+1), addressesOf(11+i)...); err != nil {
-			return err
-		}
+	for i, d := range s.Directors {
 		if err := s.addServer(running, 21+i); err != nil {
 			return err
 		}
-	}
-	if err := machine.PowerOn(ctx, s.directors[:]...); err != nil {
-		return err
-	}
-	for i, d := range s.directors {
-		if _, err := shell(ctx, d, `
+		if _, err := vms.Shell(ctx, d, `
 			printf 'net.ipv4.ip_forward=1\nnet.ipv6.conf.all.forwarding=1\nnet.ipv4.conf.*.send_redirects=0\nnet.ipv4.conf.all.send_redirects=0\n' >/etc/sysctl.d/nat.conf
 			systemctl restart systemd-sysctl`); err != nil {
 			return err
 		}
-		if err := install(ctx, d, i); err != nil {
+		if err := install(ctx, s.Site, i); err != nil {
 			return err
 		}
 	}
@@ -100,7 +75,7 @@ func withSite(ctx context.Context, install installer, measure func(*site) error)
 
 // addServer starts a real server for both methods: responses from its own address go through the gateway VIP.
 func (s *site) addServer(ctx context.Context, number int) error {
-	h, err := s.network.AddHost(fmt.Sprintf("rs%d", number), addressesOf(number)...)
+	h, err := s.Network.AddHost(fmt.Sprintf("rs%d", number), vms.Addresses(number)...)
 	if err != nil {
 		return err
 	}
@@ -120,22 +95,14 @@ func (s *site) addServer(ctx context.Context, number int) error {
 	return err
 }
 
-func shell(ctx context.Context, m *machine.Machine, script string) (string, error) {
-	return m.Output(ctx, "sh", "-ec", script)
-}
-
 // awaitPreferred returns when d1 has had all VIPs for a while, and d2 none.
 func (s *site) awaitPreferred(ctx context.Context) error {
 	const settle = 5 * time.Second
-	for deadline := time.Now().Add(waitTimeout); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(time.Second) {
-		_, first := shell(ctx, s.directors[0], "test $(ip address | grep -c '[.:]100/') = 2")
-		_, second := shell(ctx, s.directors[1], "! ip address | grep -q '[.:]100/'")
-		if first == nil && second == nil {
-			time.Sleep(settle)
-			return nil
-		}
+	if err := s.AwaitHolder(ctx, vms.D1, services[0].at.Addr(), services[2].at.Addr()); err != nil {
+		return err
 	}
-	return errors.Join(errors.New("d1 does not become active"), ctx.Err())
+	time.Sleep(settle)
+	return nil
 }
 
 // reboot runs systemctl reboot on a director, and returns when it is back and d1 is active.

@@ -1,0 +1,81 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
+	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench/vms"
+)
+
+// healthPath is the page that both configurations check.
+const healthPath = "/healthz"
+
+// backend is a web server that responds with its host's name.
+type backend struct {
+	host   *lab.Host
+	server *http.Server // nil while stopped
+	// pageMoved makes healthPath return status 404.
+	pageMoved atomic.Bool
+	// checks counts d1's requests for healthPath, and misses counts those that got status 404.
+	checks, misses atomic.Int64
+}
+
+func (b *backend) start(ctx context.Context) error {
+	listener, err := b.host.Listen(ctx, "tcp", fmt.Sprintf(":%d", service.Port()))
+	if err != nil {
+		return err
+	}
+	server := &http.Server{Handler: b}
+	b.server = server
+	go func() { _ = server.Serve(listener) }() // the clients notice a failure
+	return nil
+}
+
+// stop closes the port and all connections, as the exit of a process does.
+func (b *backend) stop() error {
+	server := b.server
+	if server == nil {
+		return nil
+	}
+	b.server = nil
+	return server.Close()
+}
+
+func (b *backend) addVIP() error { return b.host.RealServerDR(service.Addr()) }
+
+func (b *backend) removeVIP(ctx context.Context) error {
+	return b.host.IP(ctx, fmt.Sprintf("address del %s/32 dev lo", service.Addr()))
+}
+
+func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == healthPath {
+		client, _ := netip.ParseAddrPort(r.RemoteAddr) // the server has formatted it
+		fromD1, moved := client.Addr() == vms.DirectorAddress(vms.D1), b.pageMoved.Load()
+		if fromD1 {
+			b.checks.Add(1)
+		}
+		if fromD1 && moved {
+			b.misses.Add(1)
+		}
+		if moved {
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}
+	fmt.Fprintln(w, b.host.Name())
+}
+
+// awaitCheck returns just after d1's next health check.
+func (b *backend) awaitCheck() error {
+	before := b.checks.Load()
+	for deadline := time.Now().Add(3 * checkInterval); b.checks.Load() == before; time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			return fmt.Errorf("d1 does not check %s", b.host.Name())
+		}
+	}
+	return nil
+}
