@@ -59,7 +59,7 @@ var rows = []row{{
 	repair: func(ctx context.Context, s *site) error { return s.backends[0].start(ctx) },
 }, {
 	name: "vip", scenario: "a backend loses the VIP", loss: oneBackend,
-	phase: betweenChecks, watch: detection, verify: oneBackendServes,
+	phase: betweenVIPProbes, watch: detection, verify: oneBackendServes,
 	fault:  func(ctx context.Context, s *site) error { return s.backends[0].removeVIP(ctx) },
 	repair: func(_ context.Context, s *site) error { return s.backends[0].addVIP() },
 }, {
@@ -88,6 +88,11 @@ func rowNames() (names []string) {
 func betweenChecks(_ context.Context, s *site) error {
 	defer time.Sleep(checkInterval / 2)
 	return s.backends[0].awaitCheck()
+}
+
+func betweenVIPProbes(_ context.Context, s *site) error {
+	defer time.Sleep(checkInterval / 2)
+	return s.backends[0].awaitVIPProbe()
 }
 
 func betweenAdverts(_ context.Context, s *site) error {
