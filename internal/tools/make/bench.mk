@@ -104,7 +104,7 @@ bench-api: needed build memory-agent ## measure API throughput on an active dire
 	@$(GO) build -o bin/bench-api ./internal/tools/bench/cmd/bench-api && bin/bench-api $(BENCH)
 
 .PHONY: bench-provider
-bench-provider: terraform build memory-agent ## time plans of 500 real servers, of 500 services and of a group of 5,000 and, as root, verified applies; BENCH='-parts group'
+bench-provider: terraform build memory-agent ## time plans of 500 real servers, of 500 services and of a group of 5,000 and, as root, verified applies and the cost of 200 services; BENCH='-parts group'
 	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-provider ./internal/tools/bench/cmd/bench-provider/terraform-provider-empty && \
 	  bin/bench-provider -terraform '$(TERRAFORM)' $(BENCH)
 

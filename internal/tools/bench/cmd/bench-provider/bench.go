@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	labdirector "github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/fixture"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
@@ -60,6 +62,21 @@ provider "lvs" {
 `, c.directors[0].socket, c.directors[1].socket)
 }
 
+// provider returns the path of the provider's program.
+func (c *cluster) provider() string { return filepath.Join(c.bin, "terraform-provider-lvs") }
+
+// terraformFor creates a working directory with this configuration on the client of a pair in network namespaces.
+func (c *cluster) terraformFor(pair *fixture.Pair, configuration string) (*labdirector.Terraform, error) {
+	source, err := os.MkdirTemp(c.dir, "tf-")
+	if err != nil {
+		return nil, err
+	}
+	if err := os.WriteFile(filepath.Join(source, "main.tf"), []byte(configuration), 0o600); err != nil {
+		return nil, err
+	}
+	return labdirector.DevelopTerraform(pair.Client, c.terraform, c.provider(), source, pair.SharedDir, pair.TerraformVariables())
+}
+
 // workspace is a Terraform working directory.
 type workspace struct {
 	program, dir string
@@ -106,11 +123,15 @@ func (w workspace) run(ctx context.Context, arguments ...string) (cost, error) {
 	output, err := cmd.CombinedOutput()
 	c := cost{passed: time.Since(start)}
 	if err != nil {
-		return c, fmt.Errorf("terraform %s: %w\n%s", strings.Join(arguments, " "), err,
-			output[max(0, len(output)-2000):])
+		return c, failureOf(arguments, string(output), err)
 	}
 	c.processor = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	return c, nil
+}
+
+// failureOf returns the error of a terraform command with the end of its output.
+func failureOf(arguments []string, output string, err error) error {
+	return fmt.Errorf("terraform %s: %w\n%s", strings.Join(arguments, " "), err, output[max(0, len(output)-2000):])
 }
 
 func (w workspace) apply(ctx context.Context) (cost, error) {

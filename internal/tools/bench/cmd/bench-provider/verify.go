@@ -52,7 +52,7 @@ resource "lvs_real_server_group" "web" {
 // so it runs its own directors in network namespaces, which needs root.
 func measureVerification(ctx context.Context, c *cluster, r *bench.Report) (err error) {
 	dir := filepath.Join(c.dir, "pair")
-	if err := os.MkdirAll(filepath.Join(dir, "tf"), 0o700); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
 	pair, err := fixture.NewPair(ctx, fixture.Config{Binary: filepath.Join(c.bin, "lvs-agent-memoryipvs"), Dir: dir, Readers: true})
@@ -70,12 +70,7 @@ func measureVerification(ctx context.Context, c *cluster, r *bench.Report) (err 
 			return err
 		}
 	}
-	text := fmt.Appendf(nil, checkedService, pair.D1.Endpoint, pair.D2.Endpoint, checkTimeout, pool(c.servers))
-	if err := os.WriteFile(filepath.Join(dir, "tf", "main.tf"), text, 0o600); err != nil {
-		return err
-	}
-	tf, err := labdirector.DevelopTerraform(pair.Client, c.terraform, filepath.Join(c.bin, "terraform-provider-lvs"),
-		filepath.Join(dir, "tf"), pair.SharedDir, pair.TerraformVariables())
+	tf, err := c.terraformFor(pair, fmt.Sprintf(checkedService, pair.D1.Endpoint, pair.D2.Endpoint, checkTimeout, pool(c.servers)))
 	if err != nil {
 		return err
 	}
