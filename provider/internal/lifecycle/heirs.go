@@ -16,9 +16,6 @@ import (
 // propose records what a resource takes over from others. It precedes every step that waits for other
 // resources, because those may be waiting for this one.
 func (r *clusterResource[Spec, State, M]) propose(resp *resource.ModifyPlanResponse, p *planning[M]) {
-	planned := resp.Plan.Raw
-	known := func(attributes ...string) bool { return attributesKnown(planned, attributes) }
-
 	if !r.kind.identityKnown(resp.Plan) {
 		return
 	}
@@ -28,7 +25,7 @@ func (r *clusterResource[Spec, State, M]) propose(resp *resource.ModifyPlanRespo
 		return
 	}
 
-	proposal := plan.Proposal{On: map[string]spec.Desired{}, Known: known}
+	proposal := plan.Proposal{On: map[string]spec.Desired{}, Known: knownIn(resp.Plan.Raw)}
 	for _, name := range p.names {
 		// With fails for an invalid key, which validation reports.
 		proposal.On[name], _ = spec.Desired{}.With(spec.Change{Kind: r.kind.specKind(), Key: p.plan.Key(), Value: p.plan.ToSpec(name)})

@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
-	"github.com/hashicorp/terraform-plugin-go/tftypes"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -56,12 +55,11 @@ func (r *clusterResource[Spec, State, M]) checkCutover(ctx context.Context, req 
 func (r *clusterResource[Spec, State, M]) changeOf(ctx context.Context, req resource.ModifyPlanRequest,
 	resp *resource.ModifyPlanResponse, prior, plan M, replaces bool,
 ) impact.Change[Spec] {
-	planned := resp.Plan.Raw
 	c := impact.Change[Spec]{
 		Before:   map[string]impact.Present[Spec]{},
 		After:    map[string]Spec{},
 		Replaces: replaces,
-		Known:    func(attributes ...string) bool { return attributesKnown(planned, attributes) },
+		Known:    knownIn(resp.Plan.Raw),
 		Planned: func(other spec.Subject, director string) spec.Desired {
 			return r.state.Proposal(cluster.ObjectID{Kind: other.Kind, Key: other.Name}).On[director]
 		},
@@ -109,19 +107,4 @@ func (r *clusterResource[Spec, State, M]) changeOf(ctx context.Context, req reso
 		}
 	}
 	return c
-}
-
-// attributesKnown reports whether those of the attributes that an object has are fully known.
-func attributesKnown(object tftypes.Value, names []string) bool {
-	attributes := map[string]tftypes.Value{}
-	if err := object.As(&attributes); err != nil {
-		return false
-	}
-
-	for _, name := range names {
-		if v, has := attributes[name]; has && !v.IsFullyKnown() {
-			return false
-		}
-	}
-	return true
 }

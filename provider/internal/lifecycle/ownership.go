@@ -145,7 +145,7 @@ func (r *clusterResource[Spec, State, M]) planCollisions(ctx context.Context, re
 
 // identityKnown reports whether the attributes that identify the object are known.
 func (k Kind[Spec, State]) identityKnown(plan tfsdk.Plan) bool {
-	return attributesKnown(plan.Raw, append(slices.Collect(maps.Keys(k.Identity.Attributes)), k.Naming.Needs...))
+	return knownIn(plan.Raw)(append(slices.Collect(maps.Keys(k.Identity.Attributes)), k.Naming.Needs...)...)
 }
 
 // planRelease records that a resource gives up its object on these directors.
