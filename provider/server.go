@@ -37,7 +37,7 @@ func newServer(p provider.Provider) (protocolServer, error) {
 	if !ok {
 		return nil, fmt.Errorf("the plugin framework's server is a %T, which lacks parts of the protocol", framework)
 	}
-	return server{all}, nil
+	return server{releasingServer{all}}, nil
 }
 
 // protocolServer has the parts of the protocol that this provider needs.
