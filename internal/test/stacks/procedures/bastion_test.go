@@ -64,6 +64,8 @@ func TestFirstApplyThroughTunnel(t *testing.T) {
 	s.edit(t, providerBlock, documented)
 	wantNoWarning(t, s.enter(t, steps.commands(t)...))
 	s.wantDirectPartners(t)
+
+	s.enter(t, steps.commands(t)[0]) // the final plan needs the tunnel too
 }
 
 // storeTunnelAsPartner does to d1 what a first apply through a tunnel does.

@@ -50,5 +50,5 @@ func (s *site) overrideVerification(t *testing.T) {
 	must(t, s.AwaitAllIsWell(t.Context()))
 
 	wantOutput(t, s.follow(t, "safe-changes", "Overriding verification"), "1 changed")
-	s.awaitOutput(t, "d1", clusterStatus, "not served", "absent.service does not exist")
+	s.awaitOutput(t, "d1", clusterStatus, "not known to be served", "absent.service does not exist") // the proxy still runs
 }
