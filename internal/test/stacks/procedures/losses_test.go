@@ -50,7 +50,7 @@ func TestLossOfStateWithoutBackup(t *testing.T) {
 
 	s.run(t, "d1", steps.quoted(t, "lvs-agent restore --empty"))
 	s.awaitOutput(t, "d1", "lvs-agent status 2>&1 | grep -qi degraded || echo loaded", "loaded")
-	s.run(t, "d1", steps.quoted(t, "ip address del")+" "+stacks.VIP+"/24 dev eth0")
+	s.awaitOutput(t, "d1", "ip -brief address | grep -qF "+stacks.VIP+"/ || echo removed", "removed")
 	s.startClient(t, "d2", "d1")
 	s.run(t, admin, "terraform apply", `"missing"`, "4 changed")
 

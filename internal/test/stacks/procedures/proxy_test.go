@@ -85,6 +85,7 @@ func (s *site) drillProxyFailures(t *testing.T) {
 	s.run(t, "d1", fmt.Sprintf(dropPackets, "netdev", "ingress device eth0", "ether saddr "+strings.TrimSpace(router)))
 	s.awaitOutput(t, "d1", clusterStatus, routerLost)
 	s.awaitServer(t, "d2")
+	s.run(t, "d1", "nft delete table netdev drill")
 }
 
 // HTTPS fails on the backup, then on both hosts, and then only on d1. Port 80 works throughout.

@@ -51,4 +51,7 @@ func (s *site) overrideVerification(t *testing.T) {
 
 	wantOutput(t, s.follow(t, "safe-changes", "Overriding verification"), "1 changed")
 	s.awaitOutput(t, "d1", clusterStatus, "not known to be served", "absent.service does not exist") // the proxy still runs
+
+	s.edit(t, "absent.service", "nginx.service")
+	s.run(t, admin, "terraform apply", "1 changed")
 }
