@@ -20,6 +20,8 @@ const (
 	// A request is repeated after requestTimeout, up to requestAttempts times without progress.
 	requestTimeout  = 250 * time.Millisecond
 	requestAttempts = 20
+	// missedHello is how long after a peer's hello the next one is overdue.
+	missedHello = 3 * helloInterval / 2
 	// retryInterval is the pause after a failed transfer.
 	retryInterval = 30 * time.Second
 	// transferTimeout bounds a transfer that never completes.
@@ -83,6 +85,10 @@ func (s *session) learn(ctx context.Context) {
 		s.awaitPrepared(ctx)
 		began := time.Now()
 		count, err := s.fetch(ctx, id)
+		if errors.Is(err, errGivesWay) {
+			continue
+		}
+
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
@@ -128,15 +134,30 @@ func (s *session) feedCorrections(ctx context.Context) error {
 	return s.feed(ctx, corrections)
 }
 
-func (s *session) nextDue() (_ peerID, _ *peer, gaps int) {
+// nextDue returns the due peer that was heard last, which is the most likely to respond.
+func (s *session) nextDue() (id peerID, next *peer, gaps int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for id, p := range s.peers {
-		if p.isDue() {
-			return id, p, p.gaps
+	for candidate, p := range s.peers {
+		if p.isDue() && (next == nil || p.lastHello.After(next.lastHello)) {
+			id, next, gaps = candidate, p, p.gaps
 		}
 	}
-	return 0, nil, 0
+	return id, next, gaps
+}
+
+// errGivesWay ends a transfer that has not begun. The peer stays due.
+var errGivesWay = errors.New("it is silent, and another director is due")
+
+// givesWay reports whether a peer has missed a hello while another one waits. An upgrade or restart replaces a peer like that,
+// and the successor's connections are unprotected until they are fetched.
+func (s *session) givesWay(id peerID) bool {
+	_, next, _ := s.nextDue()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	p := s.peers[id]
+	return p != nil && next != nil && next.lastHello.After(p.lastHello) && time.Since(p.lastHello) > missedHello
 }
 
 func (s *session) awaitPrepared(ctx context.Context) {
@@ -175,6 +196,9 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 			return err
 		}
 
+		if hasBegun := first > 0; !hasBegun && s.givesWay(from) {
+			return errGivesWay
+		}
 		if attempts >= requestAttempts {
 			return errors.New("it does not respond")
 		}

@@ -376,3 +376,29 @@ func TestFragmentsAreReassembled(t *testing.T) {
 		}
 	}
 }
+
+// As in a rolling upgrade: the joiner discovers an agent that is replaced before it responds.
+func TestJoinerDoesNotWaitForAReplacedPeer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := &lan{booting: true}
+		old := l.start(t, entry(0, "ESTABLISHED"))
+		joiner := l.start(t)
+		time.Sleep(2 * helloInterval)
+
+		old.stop()
+		l.locked(func() { l.booting = false })
+		time.Sleep(2 * requestTimeout)
+		l.start(t, entry(0, "ESTABLISHED"))
+
+		time.Sleep(2 * helloInterval)
+		l.locked(func() {
+			if len(joiner.kernel) != 1 {
+				t.Errorf("the kernel has %d connections, want that of the new agent", len(joiner.kernel))
+			}
+		})
+
+		time.Sleep(2 * requestAttempts * requestTimeout)
+		joiner.wantOpen(t, 1)
+	})
+}
