@@ -128,7 +128,7 @@ func newBalancingSite(t *testing.T) *balancingSite {
 // follow runs the tutorial's commands. Once the service exists, a client sends requests throughout.
 func (s *balancingSite) follow(t *testing.T, f forwarding) {
 	t.Helper()
-	const creates, killsBackend = "5. Create the service", "7. Stop a backend"
+	const creates, killsBackend, failsOver = "5. Create the service", "7. Stop a backend", "9. Fail over"
 
 	s.guide.run(t, guideCommand{prompt: "$", line: "rm -rf web.tf terraform.tf* .terraform*"}) // as in a new directory
 	s.client = nil
@@ -146,7 +146,13 @@ func (s *balancingSite) follow(t *testing.T, f forwarding) {
 			s.startRequests(t)
 		}
 		if s.client != nil {
-			s.wantServed(t, f.method+", "+step.title, step.title == killsBackend)
+			// With nat, the VIP and the gateway cannot move at the same instant. The response to a SYN of that moment passes the
+			// other director before its report does, and is retransmitted. The step has two moves.
+			mayRetransmit := 0
+			if f.method == natRouting.method && step.title == failsOver {
+				mayRetransmit = 2
+			}
+			s.wantServed(t, f.method+", "+step.title, step.title == killsBackend, mayRetransmit)
 		}
 	}
 
@@ -159,19 +165,22 @@ func (s *balancingSite) startRequests(t *testing.T) {
 	// This is much slower than the page's loop. If the two took turns, the loop would always get the same backend.
 	const pace = 250 * time.Millisecond
 	s.client = traffic.NewProbe(s.router, netip.AddrPortFrom(virtualAddress, tutorialPort), pace)
-	s.client.Patience = 5 * time.Second
+	s.client.Patience, s.client.FollowsLosses = 5*time.Second, true
 	s.stopClient = lab.Background(t, s.client.Run)
 }
 
 // wantServed checks that both backends respond after a step, and that requests have failed in it only if the page says so.
-func (s *balancingSite) wantServed(t *testing.T, step string, expectsFailures bool) {
+func (s *balancingSite) wantServed(t *testing.T, step string, expectsFailures bool, mayRetransmit int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
 	defer cancel()
 	must(t, s.client.WaitForAnswers(ctx, 2))
 	s.waitForBothServers(t)
 
-	failures := s.client.Failures()
+	if mayRetransmit > 0 && s.client.Failures() > 0 {
+		time.Sleep(s.client.Patience)
+	}
+	failures := s.client.Failures() - min(s.client.Recovered(), mayRetransmit)
 	t.Logf("%s: responses %v, %d failed, longest gap %s", step, s.client.Answers(), failures, s.client.Gap())
 	if (failures > 0) != expectsFailures {
 		t.Errorf("%s: %d requests failed: %s", step, failures, s.client.Causes())

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
@@ -21,10 +23,14 @@ type Probe struct {
 	// Patience, if set before Run, is the timeout of a request that has lost no packet. In a guest, the client, the
 	// servers and the agents share one CPU, and a late response may only mean that a process had to wait for it.
 	Patience time.Duration
+	// FollowsLosses, if set with Patience, keeps waiting for a request that has failed by losing a packet.
+	FollowsLosses bool
 
 	host   *lab.Host
 	target netip.AddrPort
 	every  time.Duration
+
+	recovered atomic.Int64
 
 	mu        sync.Mutex
 	last      time.Time // of the last response
@@ -130,6 +136,7 @@ func (p *Probe) Reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.gap, p.failures = 0, nil
+	p.recovered.Store(0)
 	clear(p.responses)
 }
 
@@ -171,9 +178,24 @@ func (p *Probe) failed(sent time.Time, err error) {
 
 func (p *Probe) request(socket int) {
 	start := time.Now()
-	by, err := fetchName(socket, p.target, p.Patience)
-	p.Record(start, by, err)
+	var hasFailed atomic.Bool
+	by, err := fetchName(socket, p.target, p.Patience, func() bool {
+		if p.FollowsLosses && !hasFailed.Swap(true) {
+			p.failed(start, os.ErrDeadlineExceeded)
+		}
+		return !p.FollowsLosses
+	})
+
+	switch {
+	case !hasFailed.Swap(true):
+		p.Record(start, by, err)
+	case err == nil:
+		p.recovered.Add(1)
+	}
 }
+
+// Recovered returns how many of the Failures got their response after a retransmission. It needs FollowsLosses.
+func (p *Probe) Recovered() int { return int(p.recovered.Load()) }
 
 // Record adds the outcome of a request that has just ended. A client on a simulated network calls it instead of Run.
 func (p *Probe) Record(start time.Time, by string, err error) {

@@ -38,7 +38,8 @@ func isUnreachable(err error) bool {
 }
 
 // fetchName sends a request on a socket that is connecting, and returns the server name in the response. It closes the socket.
-func fetchName(socket int, target netip.AddrPort, patience time.Duration) (name string, err error) {
+// With patience, givesUp decides about a request that has lost a packet.
+func fetchName(socket int, target netip.AddrPort, patience time.Duration, givesUp func() bool) (name string, err error) {
 	// os.File can wait on any pollable descriptor, but package net cannot adopt a socket that is still connecting.
 	conn := os.NewFile(uintptr(socket), target.String())
 	defer func() { _ = conn.Close() }()
@@ -46,7 +47,7 @@ func fetchName(socket int, target netip.AddrPort, patience time.Duration) (name 
 	if patience > 0 {
 		timeout = patience
 		defer time.AfterFunc(probeTimeout, func() {
-			if !lostNothing(conn) {
+			if !lostNothing(conn) && givesUp() {
 				_ = conn.SetDeadline(time.Now()) // fails only if the request has just ended
 			}
 		}).Stop()
