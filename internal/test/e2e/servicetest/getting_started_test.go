@@ -224,7 +224,7 @@ func (p *pair) setUpProxies(t *testing.T, g guide, proxy string) {
 	t.Helper()
 	page, err := os.ReadFile(tutorialPages[0])
 	must(t, err)
-	configure := regexp.MustCompile("apt install " + proxy + "\n```\n[^`]*```shell\n([^`]+)").FindSubmatch(page)
+	configure := regexp.MustCompile("(?s)apt install " + proxy + "\n```\n.*?```shell\n([^`]+)").FindSubmatch(page)
 	if configure == nil {
 		t.Fatalf("the tutorial does not configure %s", proxy)
 	}
