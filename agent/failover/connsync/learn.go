@@ -99,7 +99,7 @@ func (s *session) learn(ctx context.Context) {
 
 		// A gap that appeared during the transfer stays open.
 		s.mu.Lock()
-		p.closed = gaps
+		p.closed, p.unanswered = gaps, 0
 		s.learned = s.learned || err == nil
 		if err != nil {
 			p.retry = time.Now().Add(retryInterval)
@@ -149,15 +149,31 @@ func (s *session) nextDue() (id peerID, next *peer, gaps int) {
 // errGivesWay ends a transfer that has not begun. The peer stays due.
 var errGivesWay = errors.New("it is silent, and another director is due")
 
-// givesWay reports whether a peer has missed a hello while another one waits. An upgrade or restart replaces a peer like that,
-// and the successor's connections are unprotected until they are fetched.
-func (s *session) givesWay(id peerID) bool {
+// noteUnanswered counts a request, and reports whether the peer has missed a hello while another one waits. An upgrade or restart
+// replaces a peer like that, and the successor's connections are unprotected until they are fetched.
+func (s *session) noteUnanswered(id peerID) (givesWay bool) {
 	_, next, _ := s.nextDue()
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	// A recovery that is interrupted has to wait for retryInterval.
 	p := s.peers[id]
-	return p != nil && next != nil && next.lastHello.After(p.lastHello) && time.Since(p.lastHello) > missedHello
+	if p == nil || s.overload.recovering != 0 {
+		return false
+	}
+
+	p.unanswered++
+	return next != nil && next.lastHello.After(p.lastHello) && time.Since(p.lastHello) > missedHello
+}
+
+func (s *session) unanswered(id peerID) int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if p := s.peers[id]; p != nil {
+		return p.unanswered
+	}
+	return 0
 }
 
 func (s *session) awaitPrepared(ctx context.Context) {
@@ -185,7 +201,7 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 
-	for first, attempts := uint32(0), 0; first != endOfCache; {
+	for first, attempts := uint32(0), s.unanswered(from); first != endOfCache; {
 		w, next := s.fetchWindow(ctx, from, first)
 		attempts++
 		if next != first {
@@ -196,11 +212,11 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 			return err
 		}
 
-		if hasBegun := first > 0; !hasBegun && s.givesWay(from) {
-			return errGivesWay
-		}
 		if attempts >= requestAttempts {
 			return errors.New("it does not respond")
+		}
+		if hasBegun := first > 0; !hasBegun && s.noteUnanswered(from) {
+			return errGivesWay
 		}
 	}
 

@@ -131,6 +131,8 @@ type peer struct {
 	behindSince time.Time
 	// gaps counts the times that this director may have missed the peer's connections, and closed those it has made up for.
 	gaps, closed int
+	// unanswered counts the requests before a transfer begins, so that giving way does not prolong the wait.
+	unanswered int
 	// retry is when to repeat a transfer that has failed, or zero.
 	retry time.Time
 }
