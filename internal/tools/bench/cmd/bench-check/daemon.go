@@ -52,7 +52,7 @@ func agentSocket(dir string) string { return filepath.Join(dir, "socket") }
 // agentWithCheck is like lvsAgent, for any health check.
 func (s settings) agentWithCheck(dir string, servers []netip.AddrPort, v spec.HealthCheck) (argv []string, err error) {
 	service := spec.DefaultVirtualServer()
-	service.Address, service.Port = netip.MustParseAddr("192.0.2.100"), 80
+	service.Address, service.Port, service.Recommended = netip.MustParseAddr("192.0.2.100"), 80, true
 	service.Scheduler, service.ForwardingMethod, service.HealthCheck = "rr", spec.NAT, &v
 	d := spec.Desired{}.Clone()
 	d.VirtualServers["web"] = service

@@ -33,6 +33,7 @@ var setups = map[string]setup{
 	"dr-dedicated":   {syncInterface: dedicatedInterface},
 	"snat":           {sourceNAT: true},
 	"snat-sync":      {sourceNAT: true, syncInterface: clientInterface},
+	"snat-api":       {sourceNAT: true, syncInterface: clientInterface, derived: true},
 	"snat-dedicated": {sourceNAT: true, syncInterface: dedicatedInterface},
 }
 

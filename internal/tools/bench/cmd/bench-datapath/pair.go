@@ -29,7 +29,7 @@ const clientInterface, dedicatedInterface = "eth0", "sync0"
 type setup struct {
 	sourceNAT     bool
 	syncInterface string
-	// derived makes the agents sync over their API. IPVS set up by ipvsadm still uses the syncInterface.
+	// derived gives the agents their defaults, so they sync over their API. IPVS set up by ipvsadm still uses the syncInterface.
 	derived bool
 }
 
@@ -43,13 +43,13 @@ func (s setup) String() string {
 
 	switch {
 	case s.derived:
-		return method + " with sync over the API"
+		return method + " with the defaults"
 	case s.syncInterface == clientInterface:
-		return method + " with connection sync"
+		return method + " with multicast sync"
 	case s.syncInterface == dedicatedInterface:
 		return method + " with sync on its own interface"
 	}
-	return method
+	return method + " without sync"
 }
 
 // pair is a client, two directors and a server. D1 has the VIP.
@@ -156,7 +156,8 @@ func (p *pair) configureAgent(ctx context.Context, d *director.Director) error {
 		{"virtual-servers/web", fmt.Sprintf(`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":%s,"recommended":%t,`+
 			`"health_check":{"http":{"port":%d,"path":"/healthz"}}}`, vip(), port, forwarding, p.derived, checkPort)},
 		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", serverAddress(), port), `{"weight":1}`},
-		{"vrrp-instances/web", fmt.Sprintf(`{"interface":"eth0","virtual_router_id":1,"priority":%d,"virtual_addresses":["%s/16"]}`, priority, vip())},
+		{"vrrp-instances/web", fmt.Sprintf(`{"interface":"eth0","virtual_router_id":1,"priority":%d,"virtual_addresses":["%s/16"],`+
+			`"recommended":%t}`, priority, vip(), p.derived)},
 	} {
 		status, response, err := d.Call(ctx, http.MethodPut, "/v1/"+put[0], put[1])
 		if err != nil || status >= http.StatusMultipleChoices {

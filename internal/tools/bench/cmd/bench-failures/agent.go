@@ -13,11 +13,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
-// agent is lvs-agent. It yields on every fact, whatever the failure.
+// agent is lvs-agent with the defaults.
 type agent struct{}
 
 const agentInstance = `{"virtual_router_id": 51, "interface": "eth0", "virtual_addresses": ["` + vip + `/24"],
-	"priority": %d, "preempt": %t, "track_scripts": {%s}, "yield_on": ["service", "network", "superseded"], "drain_timeout": %q}`
+	"priority": %d, "preempt": %t, "track_scripts": {%s}, "recommended": true}`
 
 func (agent) String() string                                    { return bench.Agent }
 func (agent) start(ctx context.Context, _ *site, n *node) error { return n.Start(ctx) }
@@ -28,17 +28,22 @@ func (agent) configure(ctx context.Context, s *site, n *node) error {
 		return err
 	}
 
+	// An explicit weight of 0 asks for a fault, unlike an omitted one.
+	weight := ""
+	if s.weight != 0 {
+		weight = fmt.Sprintf(`"weight": %d, `, s.weight)
+	}
+
 	// A process check stands in for a unit check, but does not prove the service by default.
 	var trackers []string
 	for name, check := range s.service.checks(n) {
 		if err := n.put(ctx, "/v1/check-scripts/"+name, check); err != nil {
 			return err
 		}
-		trackers = append(trackers, fmt.Sprintf(`%q: {"weight": %d, "proves_service": true}`, name, s.weight))
+		trackers = append(trackers, fmt.Sprintf(`%q: {%s"proves_service": true}`, name, weight))
 	}
 
-	return n.put(ctx, "/v1/vrrp-instances/vip",
-		fmt.Sprintf(agentInstance, s.priorities[n.index], !s.noPreempt, strings.Join(trackers, ","), s.service.drainTimeout()))
+	return n.put(ctx, "/v1/vrrp-instances/vip", fmt.Sprintf(agentInstance, s.priorities[n.index], !s.noPreempt, strings.Join(trackers, ",")))
 }
 
 // stoppingSystemctl stands in for systemctl on a host that shuts down, because a site has no systemd.

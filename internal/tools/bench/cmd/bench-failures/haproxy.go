@@ -58,15 +58,13 @@ func (haproxy) crash(n *node) error {
 	return errors.Join(n.endServer(syscall.SIGKILL), os.WriteFile(n.file(stoppedFile), []byte("1\n"), 0o600))
 }
 
-// checks are those of the module proxy-pair, with the process in place of the unit, because the lab's hosts have no systemd.
+// checks are those of the tutorial, with the process in place of the unit, because the lab's hosts have no systemd.
 func (haproxy) checks(n *node) map[string]string {
 	return map[string]string{
 		"process": fmt.Sprintf(`{"process": "haproxy", "arguments": [%q]}`, n.file("haproxy.cfg")),
 		"http":    `{"http": {"port": 80, "path": "/healthz"}, "fall": 2}`,
 	}
 }
-
-func (haproxy) drainTimeout() time.Duration { return 5 * time.Minute }
 
 func (haproxy) session(address string) session { return httpSession(address) }
 

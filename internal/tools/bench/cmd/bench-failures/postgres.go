@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"syscall"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -80,8 +79,6 @@ func (postgres) crash(n *node) error { return n.endServer(syscall.SIGQUIT) }
 func (postgres) checks(*node) map[string]string {
 	return map[string]string{"primary": `{"postgresql": {"port": 5432, "user": "lvs", "role": "primary"}, "fall": 3}`}
 }
-
-func (postgres) drainTimeout() time.Duration { return 0 }
 
 func (postgres) session(address string) session { return &sqlSession{address: address} }
 

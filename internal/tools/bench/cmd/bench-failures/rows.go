@@ -29,7 +29,7 @@ type design struct {
 	service    service
 	priorities [2]int
 	noPreempt  bool
-	// weight applies to the agent's trackers. Those of keepalived have none, which is its fastest failover.
+	// weight applies to the agent's trackers, unless it is 0. Those of keepalived have none, which is its fastest failover.
 	weight int
 	// apiNetwork puts the agents' API on a second switch, which no fault affects.
 	apiNetwork bool
@@ -42,9 +42,9 @@ func (d design) with(r remedy) design {
 	return d
 }
 
-// The designs of the modules proxy-pair and database-primary.
+// The designs of the tutorial and of the module database-primary.
 var (
-	proxyPair    = design{service: haproxy{}, priorities: [2]int{150, 100}, weight: -60}
+	proxyPair    = design{service: haproxy{}, priorities: [2]int{150, 100}}
 	databasePair = design{service: postgres{}, priorities: [2]int{150, 100}, noPreempt: true, remedy: compareTimelines}
 )
 
@@ -103,7 +103,7 @@ var rows = []row{
 	{
 		// The second restart makes d1 count as flapping.
 		name: "damped", scenario: "proxy restarts twice while the backup's does not listen on the VIP",
-		design: design{service: haproxy{backupOnLoopback: true}, priorities: [2]int{150, 100}, weight: -60},
+		design: design{service: haproxy{backupOnLoopback: true}, priorities: [2]int{150, 100}},
 		steps: []step{
 			crash(d1), pause(2 * interval), startD1, awaitServer(d1), pause(short),
 			crash(d1), pause(2 * interval), startD1,
@@ -119,19 +119,19 @@ var rows = []row{
 	},
 	{
 		name: "no-preempt", scenario: "proxy dies without preemption",
-		design: design{service: haproxy{}, priorities: [2]int{150, 100}, weight: -60, noPreempt: true},
+		design: design{service: haproxy{}, priorities: [2]int{150, 100}, noPreempt: true},
 		steps:  []step{crash(d1)}, watch: short, server: d2,
 		metrics: []metric{outage, afterVerdict(d1).within(time.Second)},
 	},
 	{
 		name: "no-preempt-no-api", scenario: "proxy dies without preemption while the API is blocked",
-		design: design{service: haproxy{}, priorities: [2]int{150, 100}, weight: -60, noPreempt: true},
+		design: design{service: haproxy{}, priorities: [2]int{150, 100}, noPreempt: true},
 		steps:  []step{blockAPI, pause(short), crash(d1)}, watch: long, server: d2,
 		metrics: []metric{outage.within(downInterval), moves.atMost(1)},
 	},
 	{
 		name: "no-weight", scenario: "proxy dies with no weight",
-		design: design{service: haproxy{}, priorities: [2]int{150, 100}},
+		design: proxyPair,
 		steps:  []step{crash(d1)}, watch: short, server: d2,
 		metrics: []metric{outage, afterVerdict(d1).within(prompt)},
 	},
@@ -185,7 +185,7 @@ var rows = []row{
 	},
 	{
 		name: "arp-only", scenario: "active director's port passes only ARP while the API has its own network",
-		design: design{service: haproxy{}, priorities: [2]int{150, 100}, weight: -60, apiNetwork: true},
+		design: design{service: haproxy{}, priorities: [2]int{150, 100}, apiNetwork: true},
 		steps:  []step{drop(ipToHolder, ipFromHolder)}, watch: long, server: d2, splits: true,
 		metrics: []metric{outage.within(rescue), moves.atMost(1), twoHolders},
 	},

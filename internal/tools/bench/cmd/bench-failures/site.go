@@ -36,8 +36,6 @@ type service interface {
 	crash(n *node) error
 	// checks returns the agent's check scripts as JSON, by name.
 	checks(n *node) map[string]string
-	// drainTimeout returns what the module for the service recommends.
-	drainTimeout() time.Duration
 	session(address string) session
 }
 

@@ -29,7 +29,7 @@ func desired(t ipvs.Table, check *spec.HealthCheck) spec.Desired {
 	for key, service := range t {
 		v := spec.DefaultVirtualServer()
 		v.Address, v.Port = key.Address.Addr(), int(key.Address.Port())
-		v.Scheduler, v.HealthCheck = service.Scheduler, check
+		v.Scheduler, v.HealthCheck, v.Recommended = service.Scheduler, check, true
 		name := nameOf(key)
 		for server, destination := range service.Destinations {
 			v.ForwardingMethod = spec.ForwardingMethod(destination.Forwarding.String())

@@ -21,7 +21,7 @@ import (
 
 // measureLearning reboots d2 while d1 serves more and more connections.
 func measureLearning(ctx context.Context, s settings, r *bench.Report) error {
-	return withSite(ctx, installAgent(s), func(at *site) error {
+	return withSite(ctx, installAgent(s, multicastSync), func(at *site) error {
 		if err := at.reboot(ctx, at.Directors[1]); err != nil {
 			return err
 		}

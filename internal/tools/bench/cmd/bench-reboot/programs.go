@@ -13,7 +13,10 @@ import (
 // installer sets up the services on a director, with connection sync and default timers, and enables them at boot.
 type installer func(ctx context.Context, at *vms.Site, index int) error
 
-func installAgent(s settings) installer {
+// The agent's ipvs-settings. By default, it syncs connections over its API.
+const defaultSync, multicastSync = `{}`, `{"connection_sync":{"interface":"eth0"}}`
+
+func installAgent(s settings, ipvsSettings string) installer {
 	return func(ctx context.Context, at *vms.Site, index int) error {
 		if err := s.agent.Install(ctx, at, index); err != nil {
 			return err
@@ -28,16 +31,18 @@ func installAgent(s settings) installer {
 			cd /etc/lvs-agent
 			put() { curl --fail-with-body -sS --cacert ca.pem --oauth2-bearer "$(cat /root/token)" -X PUT --data "$2" https://%s:8443/v1/$1 >&2; }
 			put partners '{"d%d":"https://192.0.2.%d:8443"}'
-			put ipvs-settings '{"connection_sync":{"interface":"eth0"}}'
-`, vms.DirectorAddress(index), 2-index, 12-index)
+			put ipvs-settings '%s'
+`, vms.DirectorAddress(index), 2-index, 12-index, ipvsSettings)
 		for i, v := range services {
-			fmt.Fprintf(script, `put virtual-servers/echo%d '{"address":%q,"port":%d,"scheduler":"rr","forwarding_method":%q,"health_check":{"tcp":{}}}'`+"\n",
+			fmt.Fprintf(script, `put virtual-servers/echo%d '{"address":%q,"port":%d,"scheduler":"rr","forwarding_method":%q,`+
+				`"health_check":{"tcp":{}},"recommended":true}'`+"\n",
 				i, v.at.Addr(), v.at.Port(), v.method)
 			fmt.Fprintf(script, `put virtual-servers/echo%d/real-servers '{"servers":{%q:{},%q:{}}}'`+"\n",
 				i, net.JoinHostPort(v.servers[0], "7"), net.JoinHostPort(v.servers[1], "7"))
 		}
 		for name, vips := range instances {
-			fmt.Fprintf(script, `put vrrp-instances/%s '{"virtual_router_id":51,"interface":"eth0","priority":%d,"sync_group":"all","virtual_addresses":["%s"]}'`+"\n",
+			fmt.Fprintf(script, `put vrrp-instances/%s '{"virtual_router_id":51,"interface":"eth0","priority":%d,"sync_group":"all",`+
+				`"virtual_addresses":["%s"],"recommended":true}'`+"\n",
 				name, priorities[index], strings.Join(vips, `","`))
 		}
 		_, err := vms.Shell(ctx, m, script.String())

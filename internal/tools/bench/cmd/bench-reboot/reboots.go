@@ -26,7 +26,7 @@ type losses struct{ busy, idle, short float64 }
 
 func measureReboots(ctx context.Context, s settings, r *bench.Report) error {
 	var lost [2]losses
-	for i, install := range []installer{installAgent(s), installKeepalived} {
+	for i, install := range []installer{installAgent(s, defaultSync), installKeepalived} {
 		if err := withSite(ctx, install, func(at *site) (err error) {
 			lost[i], err = at.rebootInTurn(ctx, s.connections/len(services))
 			return err

@@ -71,7 +71,7 @@ func (p *pair) startAgents(ctx context.Context) error {
 		for _, put := range [][2]string{
 			{"check-scripts/server", fmt.Sprintf(`{"process":%q}`, p.processName(d))},
 			{"vrrp-instances/vip", fmt.Sprintf(`{"virtual_router_id":1,"interface":"eth0","priority":%d,`+
-				`"virtual_addresses":["%s/16"],"track_scripts":{"server":{"weight":-60}}}`, 150-50*i, vip)},
+				`"virtual_addresses":["%s/16"],"track_scripts":{"server":{"weight":-60}},"recommended":true}`, 150-50*i, vip)},
 		} {
 			if status, body, err := d.Call(ctx, http.MethodPut, "/v1/"+put[0], put[1]); err != nil || status >= http.StatusMultipleChoices {
 				return errors.Join(fmt.Errorf("put %s: status %d: %s", put[0], status, body), err)

@@ -120,7 +120,7 @@ func (v virtualRouters) body(vrid, priority int) string {
 	}
 	return fmt.Sprintf(
 		`{"virtual_router_id":%d,"interface":"eth0","priority":%d,"advertisement_interval":%q,`+
-			`"virtual_addresses":["%s"],"excluded_addresses":[%s],"virtual_mac":%t%s}`,
+			`"virtual_addresses":["%s"],"excluded_addresses":[%s],"virtual_mac":%t,"recommended":true%s}`,
 		vrid, priority, v.interval, virtual(vrid), strings.Join(excluded, ","), v.virtualMAC, optional)
 }
 

@@ -11,9 +11,8 @@ import (
 // checkInterval is the default of both programs.
 const checkInterval = time.Second
 
-// protectedInstance has the fields that examples/proxy-pair sets through its module.
-const protectedInstance = `,"service_ports":["80","443"],"yield_on":["service","network"],"drain_timeout":"5m",` +
-	`"track_scripts":{"proxy-unit":{"weight":-60},"proxy-http":{"weight":-60},"proxy-https":{"weight":-60}}`
+// protectedInstance has the fields of the tutorial's instance.
+const protectedInstance = `,"service_ports":["80","443"],"track_scripts":{"proxy-unit":{},"proxy-http":{},"proxy-https":{}}`
 
 // putProxyChecks creates the tutorial's check scripts.
 func (a *agent) putProxyChecks(ctx context.Context) error {
