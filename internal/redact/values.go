@@ -1,6 +1,7 @@
 package redact
 
 import (
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -23,7 +24,7 @@ func Sensitive[Spec any](text string, v Spec) string {
 	hidden := make([]bool, len(text))
 	for _, value := range spec.SensitiveValues(v) {
 		for _, part := range credentialsIn(value) {
-			if len(part) < minValue {
+			if len(part) < minValue || isAddress(part) {
 				continue
 			}
 			for _, form := range formsOf(part) {
@@ -45,6 +46,10 @@ func credentialsIn(value string) []string {
 	}
 
 	for word := range strings.FieldsFuncSeq(value, separatesWords) {
+		if isAddress(word) {
+			continue // the colons of an IPv6 address assign nothing
+		}
+
 		if i := strings.IndexAny(word, "=:"); i >= 0 {
 			parts = append(parts, word[i+1:])
 		} else if len(word) > 2 && word[0] == '-' && word[1] != '-' {
@@ -55,6 +60,12 @@ func credentialsIn(value string) []string {
 		parts = append(parts, slices.DeleteFunc(pieces, isPlainWord)...)
 	}
 	return parts
+}
+
+// isAddress reports whether a word is an IP address. That is no credential, and an error is of little use without it.
+func isAddress(word string) bool {
+	_, err := netip.ParseAddr(word)
+	return err == nil
 }
 
 func separatesWords(r rune) bool {

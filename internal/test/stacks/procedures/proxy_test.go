@@ -138,7 +138,7 @@ func TestVIPLeavesProxyThatListensOnlyOnLoopback(t *testing.T) {
 
 	s.run(t, "d1", narrow)
 	s.awaitOutput(t, admin, "curl -sS --cacert vip.crt https://"+stacks.VIP, "d2")
-	s.awaitOutput(t, "d1", clusterStatus, "not redundant: web", "nothing listens on (hidden):443") // the VIP is an argument
+	s.awaitOutput(t, "d1", clusterStatus, "not redundant: web", "nothing listens on 192.0.2.100:443")
 
 	// As the page warns, the script fails for a port that DNAT serves.
 	s.run(t, "d2", "nft 'table ip drill { chain in { type nat hook prerouting priority -100; tcp dport 8080 dnat to "+stacks.VIP+":80; }; }'")
