@@ -161,7 +161,6 @@ func newBothRoles(t *testing.T) *bothRoles {
 		t.Fatal(err)
 	}
 	t.Cleanup(b.connections.Close)
-	b.waitForSync(t, b.d2)
 	return b
 }
 
