@@ -70,3 +70,20 @@ func TestWriteUsesUpVIPNotes(t *testing.T) {
 		}
 	}
 }
+
+func TestKeepingVIPsWithdrawsOnlyRemovals(t *testing.T) {
+	instance := spec.KindVRRPInstance.Named("vi")
+	for name, c := range map[string]struct {
+		given           given
+		changes, shared int
+	}{
+		"no removal":            {given{addition(), note(instance.Kind, moves), st.Anycast("a", 100)}, 0, 0},
+		"removal":               {given{removal()}, 1, 0},
+		"first half is applied": {given{removal(), addition(), st.Anycast("a", 100)}, 1, 1},
+	} {
+		changes, shared := resource("r", "").KeepVIPs(state(c.given), instance)
+		if len(changes) != c.changes || len(shared) != c.shared {
+			t.Errorf("%s: %d changes and shared VIPs %v, want %d and %d", name, len(changes), shared, c.changes, c.shared)
+		}
+	}
+}
