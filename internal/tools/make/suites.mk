@@ -44,6 +44,9 @@ ONLY ?= ./...
 # Omits the tests that call testmark.Long. LVS_ALL_CASES=1 includes them, and those that call testmark.Full.
 SHORT = $(if $(LVS_ALL_CASES),,-short)
 
+# With all cases, servicetest alone takes over 40 minutes.
+SUITE_TIMEOUT = $(if $(LVS_ALL_CASES),70m,40m)
+
 COMMA := ,
 
 SHORT_SUITES := unit acc main
@@ -65,7 +68,7 @@ endef
 define run-suite
 umask 022; packages="$$($(call select-packages,$(2),$(3)))"; \
 bin/testrun run -dir '$(REPORT)' -gotestsum '$(TOOLS)/gotestsum' -name $(1) -packages "$$packages" \
-  -flaky internal/test/flaky.txt $(4) -vet=off -timeout 40m
+  -flaky internal/test/flaky.txt $(4) -vet=off -timeout $(SUITE_TIMEOUT)
 endef
 
 # No target can install the previous release, which a shallow clone or a source archive lacks.
