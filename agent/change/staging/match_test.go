@@ -27,3 +27,22 @@ func TestPlanIsCompleteOnceItsServersAreStored(t *testing.T) {
 		}
 	}
 }
+
+func TestStageWithoutWeightWaitsForThePlanThatAddsServers(t *testing.T) {
+	t.Parallel()
+	all := notes{byReader(note("adds", updates, adds3)), note("complete", updates)}
+
+	for name, c := range map[string]struct {
+		given changes
+		want  string
+	}{
+		"a server has weight":  {changes{st.Stage(st.State()), st.Delete(1)}, "complete"},
+		"no server has weight": {changes{st.Stage(st.State()), st.Delete(1), st.Weight(2, 0)}, "adds"},
+		"there is no stage":    {changes{st.Delete(1), st.Weight(2, 0)}, "complete"},
+	} {
+		before := planned(all, c.given...)
+		if got := PlanOf(before, st.With(before, st.Web(check)), "web", applier).id; got != c.want {
+			t.Errorf("%s: the write follows %q, want %q", name, got, c.want)
+		}
+	}
+}

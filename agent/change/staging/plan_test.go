@@ -26,6 +26,18 @@ func note(plan string, edit ...editOption) spec.PlanNote {
 func byReader(n spec.PlanNote) spec.PlanNote  { n.Caller = "reader"; return n }
 func elsewhere(n spec.PlanNote) spec.PlanNote { n.Workspace = "elsewhere"; return n }
 
+// tentative marks a note as that of a resource with unknown values.
+func tentative(resource string, n spec.PlanNote) spec.PlanNote { n.To = resource; return n }
+
+// remainingPlans lists the plans of the virtual server's notes, oldest first.
+func remainingPlans(d spec.Desired) string {
+	var plans []string
+	for _, n := range d.PlanNotes.Of(spec.KindVirtualServer, "web", func(spec.PlanNote) bool { return true }) {
+		plans = append(plans, n.Plan)
+	}
+	return strings.Join(plans, " ")
+}
+
 func planned(oldestFirst notes, given ...spec.Change) spec.Desired {
 	for i, n := range oldestFirst {
 		n.At = time.Unix(int64(i), 0)
@@ -58,10 +70,12 @@ func TestWriteFollowsTheMostCarefulPlanThatAccountsForIt(t *testing.T) {
 		"delete of a server that the plan keeps": {notes{note("a", writes1, addsUnknown)}, st.Delete(1), ""},
 		"server changes resources":               {notes{note("a", writes1), note("a", removes1)}, st.Delete(1), "a awaits"},
 		"update is pending":                      {notes{note("a", updates, removes1)}, st.Delete(1), "a awaits"},
+		"update is done":                         {notes{note("a", updatesFrom("earlier"), removes1, adds3)}, st.Delete(1), "a awaits"},
 		"planned update":                         {notes{exact}, st.Web(check), "a awaits"},
 		"another update":                         {notes{exact}, st.Web(`"port":81`), ""},
 		"update of another revision":             {notes{note("a", updatesFrom("old"))}, st.Web(check), ""},
 		"server has yet to fit":                  {notes{note("a", updates, writes1)}, st.Web(`"port":81`), "a awaits"},
+		"removed server need not fit":            {notes{note("a", updates, removes1)}, st.Web(`"port":81`), "a"},
 		"unplanned VIP removal":                  {notes{note("a", adds3)}, st.Instance("vi", 101), ""},
 		"move":                                   {notes{note("a", moves), note("a", dropsVIP, addsVIP)}, st.Instance("vi", 101), "a moves"},
 		"destroy":                                {notes{note("a", destroys, dropsVIP)}, st.Instance("vi", 101), "a destroys"},
@@ -140,12 +154,8 @@ func TestApplyForgetsOnlyEarlierPlansOfItsCallerAndWorkspace(t *testing.T) {
 	after := st.With(before, st.Web(check))
 	p := PlanOf(before, after, "web", applier)
 	for age, want := range map[time.Duration]string{time.Hour: "move reader elsewhere own later", 8 * 24 * time.Hour: "move own"} {
-		var left []string
 		d := st.With(after, p.Obsolete(after, applier, time.Unix(0, 0).Add(age))...)
-		for _, n := range d.PlanNotes.Of(spec.KindVirtualServer, "web", func(spec.PlanNote) bool { return true }) {
-			left = append(left, n.Plan)
-		}
-		if got := strings.Join(left, " "); got != want {
+		if got := remainingPlans(d); got != want {
 			t.Errorf("after %s: %q remain, want %q", age, got, want)
 		}
 	}
@@ -174,6 +184,58 @@ func TestUnknownServersExcuseOnlyTheConflictsOfDiscoveredOnes(t *testing.T) {
 		d := planned(notes{c.note}, c.group)
 		if got := Unplanned(st.State().FitVirtualServer("web", moved).Conflicts, d, "web", applier, moved); len(got) != c.conflicts {
 			t.Errorf("%s: conflicts %v, want %d", name, got, c.conflicts)
+		}
+	}
+}
+
+func TestPendingUpdateOfAGroupExcusesItsConflicts(t *testing.T) {
+	moved := st.Service(`"port":81`)
+	d := planned(notes{note("a", updates), tentative("group", note("a", addsUnknown))}, st.Grouped())
+	if got := Unplanned(st.State().FitVirtualServer("web", moved).Conflicts, d, "web", applier, moved); len(got) > 0 {
+		t.Errorf("conflicts: %v, want none", got)
+	}
+}
+
+func TestOnlyAKnownValueSurelyAddsAVIP(t *testing.T) {
+	for want, n := range map[bool]spec.PlanNote{true: note("a", addsVIP), false: tentative("instance", note("a", addsVIP))} {
+		before := planned(notes{note("a", updates), n})
+		if p := PlanOf(before, st.With(before, st.Web(check)), "web", applier); !p.AddsVIP || p.SurelyAddsVIP != want {
+			t.Errorf("the plan adds a VIP: %t, and surely: %t, want %t", p.AddsVIP, p.SurelyAddsVIP, want)
+		}
+	}
+}
+
+func TestOnlyAPlanWithAPendingMoveMayMove(t *testing.T) {
+	for name, c := range map[string]struct {
+		note spec.PlanNote
+		want bool
+	}{
+		"a pending move":   {note("a", dropsVIP, updates, moves), true},
+		"a completed move": {note("a", dropsVIP, updatesFrom("earlier"), moves), false},
+		"another update":   {note("a", dropsVIP, updates), false},
+	} {
+		before := planned(notes{c.note})
+		p := PlanOf(before, st.With(before, st.Instance("vi", 101)), "web", applier)
+		if got := p.MayMove(before); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
+		}
+	}
+}
+
+func TestPlanDeletesOnlyAServerThatNoResourceKeeps(t *testing.T) {
+	for name, c := range map[string]struct {
+		note spec.PlanNote
+		want bool
+	}{
+		"removed":                   {note("a", updates, removes1), true},
+		"not listed":                {note("a", updates), false},
+		"set to weight 0":           {note("a", updates, writes(weightOf{1: 0})), false},
+		"moved to another resource": {note("a", updates, removes1, writes(weightOf{1: 1})), false},
+	} {
+		before := planned(notes{c.note})
+		p := PlanOf(before, st.With(before, st.Web(check)), "web", applier)
+		if got := p.Deletes(st.Address(1)); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
 	}
 }

@@ -45,6 +45,8 @@ func TestStageRunsThePreviousFormUntilItEnds(t *testing.T) {
 		"VIP leaves its anycast address": {changes{st.Instance("vi", 99), st.Anycast("a", 100)}, changes{st.Anycast("a", 101)}, "80: 1 2", "80: 1 2, no VIP", stays},
 		"instance is destroyed":          {changes{st.Anycast("vi", 99)}, changes{{Kind: spec.KindVRRPInstance, Key: "vi"}}, "80: 1 2, no VIP", "80: 1 2, no VIP", stays},
 		"new servers are kept out":       {nil, changes{st.Web(`"scheduler":"rr"`), st.Server(3)}, "80: 1 2", "80: 1 2 3", stays},
+		"new server has no weight":       {nil, changes{st.Web(`"scheduler":"rr"`), st.Weight(3, 0)}, "80: 1 2", "80: 1 2", "80: 1 2"},
+		"update during maintenance":      {changes{st.Drain(2)}, changes{st.Web(`"scheduler":"rr"`)}, "80: 1 2", "80: 1 2", "80: 1 2"},
 		"unmanaged VIP":                  {changes{st.Instance("vi", 99)}, changes{st.Weight(1, 0)}, "80: 1 2, no VIP", "80: 2, no VIP", "80: 1 2, no VIP"},
 	} {
 		before := st.State(c.given...)
@@ -93,6 +95,13 @@ func TestLaterWriteKeepsTheStageAndItsDeadline(t *testing.T) {
 		if w := Warning(d, "web"); summary(d) != c.want || w.Code != c.code || !d.Stages["web"].Since.Equal(before.Stages["web"].Since) {
 			t.Errorf("%+v: runs %q and warns %q", c, summary(d), w)
 		}
+	}
+}
+
+func TestUnchangedStageIsNotWrittenAgain(t *testing.T) {
+	before := st.State(st.Stage(st.State()), st.Weight(1, 0))
+	if got := Begin(before, st.With(before, st.Weight(2, 5)), "web", "", time.Now()); len(got) > 0 {
+		t.Errorf("changes: %+v, want none", got)
 	}
 }
 
