@@ -191,8 +191,12 @@ func (d *director) write(ctx context.Context, c spec.Change, options ...func(*Wr
 	}
 	for range 3 {
 		a, err := d.Admit(ctx, w)
-		if err != nil || w.DryRun {
+		if err != nil {
 			return err
+		}
+		if w.DryRun {
+			a.release()
+			return nil
 		}
 		_, err = d.Update(func(before spec.Desired) (more []spec.Change, err error) {
 			if a.Valid != nil && !a.Valid(before) {

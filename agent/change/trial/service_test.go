@@ -56,6 +56,9 @@ func TestWriteMustKeepTheLevelOfTheService(t *testing.T) {
 		"quorum out of reach after a reboot": {
 			write(st.Web(`"quorum":{"weight":2,"hysteresis":1}`), "rejected: the quorum needs 3$"),
 		},
+		"passing check is not blamed for the quorum": {
+			write(st.Web(newCheck, `"quorum":{"weight":3}`), "rejected: the quorum needs 3$"),
+		},
 		"within the hysteresis": {
 			with(st.Web(hysteresis), st.Server(3)),
 			write(st.Server(1, typo), "runs 1 2 3"),

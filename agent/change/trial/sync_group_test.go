@@ -58,6 +58,17 @@ func TestNewMemberTakesNoHeldVIPDown(t *testing.T) {
 		},
 		"no router is active": {with(st.Instance("backup", 102, inGateway)), write(added(onDown), ok)},
 		"group in fault":      {with(st.Instance("fault", 102, inGateway)), write(added(onDown), ok)},
+		"several VIPs before their service": {
+			with(script("false")),
+			write(lan, ok, inApply("first")),
+			write(st.Instance("wan", 103, inGateway), ok, inApply("first")),
+			write(added(tracksScript), ok, inApply("first")),
+		},
+		"member that the apply only updates": {
+			with(lan, script("false")),
+			write(lan, ok, inApply("first")),
+			write(added(tracksScript), rejected, inApply("first")),
+		},
 		"VIPs before their service": {
 			with(script("false")),
 			write(lan, ok, inApply("first")),

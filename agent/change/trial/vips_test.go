@@ -63,12 +63,36 @@ func TestServiceKeepsItsVIP(t *testing.T) {
 			plan(destroys, dropsVIP),
 			write(renumber, "retry: Several plans"),
 		},
+		"moved by one of two plans": {
+			plan(dropsVIP),
+			plan(updates, moves, dropsVIP),
+			write(renumber, "rejected: cannot tell what this apply does"),
+		},
 		"follow": {
 			with(st.Instance("backup", 101), st.Instance("active", 102)),
 			write(st.Web(`"follow":"backup"`), "rejected: would follow"),
 			write(st.Web(`"follow":"active"`), "runs 1 2"),
 			write(st.Web(), "runs 1 2"),
 		},
+	}.run(t)
+}
+
+func TestLastWriteThatCouldAddAnAwaitedVIPMustAddIt(t *testing.T) {
+	awaitsVIP, withoutVIP := staged(st.Web(newVIP)), st.Instance("new", 102)
+	// mayAddVIP announces a move, and the update of a resource whose addresses the plan does not know.
+	mayAddVIP := func(resource string) step {
+		note := func(to string, edit ...editOption) spec.Change {
+			n := spec.PlanNote{Caller: "ci", PlanIntent: spec.PlanIntent{Plan: "p", Workspace: "here", To: to, Edit: new(newEdit(edit...))}}
+			return n.Put(spec.OwnershipKey(spec.KindVirtualServer, "web"))
+		}
+		return with(note("", moves), note(resource, addsVIP))
+	}
+	scenarios{
+		"it adds the VIP":          {awaitsVIP, mayAddVIP("r"), write(st.Instance("new", 101), "runs 1 2")},
+		"it adds another address":  {awaitsVIP, mayAddVIP("r"), write(withoutVIP, "rejected: no VRRP instance or anycast address has 192.0.2.101")},
+		"another write may add it": {awaitsVIP, mayAddVIP("r"), mayAddVIP("other"), write(withoutVIP, "staged 1 2")},
+		"the write is unrelated":   {awaitsVIP, plan(adds3), write(withoutVIP, "staged 1 2")},
+		"the VIP is unmanaged":     {with(st.Web(newVIP)), mayAddVIP("r"), write(withoutVIP, "runs 1 2")},
 	}.run(t)
 }
 
@@ -302,7 +326,7 @@ func TestChangePutsNoWorkingInstanceIntoFault(t *testing.T) {
 		},
 		"joins a group in fault": {
 			with(st.Instance("fault", 101, inGroup)),
-			write(vi(inGroup), "rejected: is in fault"),
+			write(vi(inGroup), "rejected: is in fault. Repair that first"),
 		},
 		"leaves a group": {with(vi(inGroup), st.Instance("fault", 101)), write(vi(), ok)},
 	}.run(t)
