@@ -158,3 +158,25 @@ func TestLostResponsesAreReportedWhileAVIPIsHere(t *testing.T) {
 		}
 	})
 }
+
+func TestLossAlarmEndsWhenItsEvidenceDoes(t *testing.T) {
+	t.Parallel()
+	began := time.Unix(0, 0)
+
+	for name, test := range map[string]struct {
+		after          time.Duration
+		sent, received uint64
+		want           bool
+	}{
+		"a short recovery":       {5 * time.Second, 105, 85, true},
+		"the last timely report": {lossExpiry, 105, 85, true},
+		"a late report":          {lossExpiry + time.Second, 105, 85, false},
+		"this director restarts": {5 * time.Second, 5, 85, false},
+		"the witness restarts":   {5 * time.Second, 105, 5, false},
+	} {
+		l := loss{begin: packetCount{began, 100, 80}, reported: began, score: raiseScore, alarm: true}
+		if l.add(packetCount{began.Add(test.after), test.sent, test.received}); l.alarm != test.want {
+			t.Errorf("%s: alarm: %t, want %t", name, l.alarm, test.want)
+		}
+	}
+}

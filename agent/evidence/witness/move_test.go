@@ -3,6 +3,7 @@ package witness
 import (
 	"net/netip"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -36,5 +37,39 @@ func TestConfirmationWithThreeDirectors(t *testing.T) {
 				t.Errorf("%s: got %+v after %s, want %s without a timeout", name, got, took, test.want)
 			}
 		})
+	}
+}
+
+func TestMoveProbesOnlyTheRequestedEndpoints(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newDirector(withoutService(`"service_ports":["80","25"]`))
+		got := newWitness(f).ProbeMove(t.Context(), []netip.AddrPort{endpoint})
+
+		if len(got) != 1 || got[endpoint].Verdict != spec.VerdictYes || len(f.asked) != 1 {
+			t.Errorf("results %+v after the probes %v", got, f.asked)
+		}
+	})
+}
+
+func TestWitnessRemembersOnlyConfiguredEndpointsThatResponded(t *testing.T) {
+	for name, test := range map[string]struct {
+		endpoint netip.AddrPort
+		first    spec.Handshakes
+		want     bool
+	}{
+		"a response":   {endpoint, answered, true},
+		"no response":  {endpoint, silent, false},
+		"another port": {netip.AddrPortFrom(st.VIP(100), 22), answered, false},
+	} {
+		w := newWitness(newDirector(st.State()))
+		var results map[netip.AddrPort]spec.Handshakes
+		for _, result := range []spec.Handshakes{test.first, silent} {
+			results = map[netip.AddrPort]spec.Handshakes{test.endpoint: result}
+			w.Remember(spec.WitnessRequest{Control: true}, spec.WitnessReport{Results: results})
+		}
+
+		if got := results[test.endpoint].Worked; got != test.want {
+			t.Errorf("%s: it has worked: %t, want %t", name, got, test.want)
+		}
 	}
 }
