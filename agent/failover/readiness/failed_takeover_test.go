@@ -1,8 +1,11 @@
 package readiness
 
 import (
+	"context"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
@@ -87,4 +90,22 @@ func TestReturnObstacles(t *testing.T) {
 			t.Errorf("%s: the obstacle is %q", name, reason)
 		}
 	}
+}
+
+func TestReturnWaitsOnlyUntilASuccessorResponds(t *testing.T) {
+	t.Parallel()
+	g := gateWithPartner(holderWith(proxyWorks), backupWith(proxyWorks, failedOver))
+	g.OthersUntil = func(ctx context.Context, enough func(serving.Cluster) bool) serving.Cluster {
+		if enough(serving.Cluster{"d2": backupWith(proxyDown)}) || !enough(g.Others(ctx)) {
+			t.Error("the wait does not end with the first director that can serve")
+		}
+		return g.Others(ctx)
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		obstacles := g.ReturnObstacles(t.Context(), []string{"web"})
+		if successor := g.Successor("web"); len(obstacles) > 0 || !slices.Equal(successor, addressOfD2) {
+			t.Errorf("the obstacles are %v, and the successor is %v", obstacles, successor)
+		}
+	})
 }

@@ -136,3 +136,29 @@ func TestPeerInAnotherSyncGroupIsNotSilent(t *testing.T) {
 		}
 	}
 }
+
+func TestGatePollsLessOftenAsAPreemptionWaitsUnlessItIsDamped(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		proxy         spec.CheckScriptState
+		waited, again time.Duration
+	}{
+		"it has just begun":     {proxyDown, 0, minPoll},
+		"it has waited a while": {proxyDown, 20 * time.Second, 2 * time.Second},
+		"it has waited long":    {proxyDown, time.Hour, maxPoll},
+		"it is damped":          {proxyFlaps, time.Hour, dampedPoll},
+	} {
+		g := gateWithPartner(backupWith(c.proxy), holderWith(proxyWorks))
+		g.ExpectMove = func() time.Duration { t.Errorf("%s: it announces a handover", name); return 0 }
+		g.VetoPreemption = func(string, string) {}
+		g.Addresses.Waiting = func() map[string]time.Duration { return nil }
+		g.Instances = Candidates{
+			Waiting:      func() map[string]time.Duration { return map[string]time.Duration{"web": c.waited} },
+			SetReadiness: func(string, string) {},
+		}
+
+		if got := g.judge(t.Context()); got != c.again {
+			t.Errorf("%s: the next poll is in %s, want %s", name, got, c.again)
+		}
+	}
+}

@@ -212,3 +212,22 @@ func TestHoldThatPrecedesTheRelayEnds(t *testing.T) {
 		t.Errorf("%d holds, want only that of the first survey", holds)
 	}
 }
+
+func TestMonitorSurveysLessOftenWhileItsQuestionStaysOpen(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var surveys atomic.Int64
+		m := completeMonitor(&Monitor{
+			Sources:  sourcesOf(backupDirector(100, healthy), nil, connsync.State{}),
+			Partners: func() spec.Partners { return spec.Partners{"d2": "there"} }, Remembers: func() bool { return false },
+			Withhold: func([]string) { surveys.Add(1) },
+		})
+		go func() { _ = m.Run(t.Context()) }()
+
+		time.Sleep(time.Hour)
+		surveys.Store(0)
+		if time.Sleep(10 * maxSurvey); surveys.Load() < 9 || surveys.Load() > 11 {
+			t.Errorf("%d surveys in %s, want about 10", surveys.Load(), 10*maxSurvey)
+		}
+	})
+}

@@ -99,3 +99,33 @@ func TestTwoRebootsNeverWaitForEachOther(t *testing.T) {
 		t.Errorf("with two holders, they are awaited by %q", got)
 	}
 }
+
+func TestARebootingHostLeavesOtherHoldersInPlace(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ holder, own *spec.Snapshot }{
+		"the holder works":             {holderWith(proxyWorks, withoutYieldOn), backupWith(proxyWorks, failedOver)},
+		"the holder yields by itself":  {holderWith(proxyDown), backupWith(proxyWorks, failedOver)},
+		"the host has not failed over": {holderWith(proxyDown, withoutYieldOn), backupWith(proxyWorks)},
+	} {
+		if got := gateWithPartner(c.own, c.holder).ReviewReboot(t.Context()).Rescues; got != nil {
+			t.Errorf("%s: it rescues %v", name, got)
+		}
+	}
+}
+
+func TestARebootDistinguishesAnUnreadablePartnerFromOneWithoutTheInstance(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		partner           *spec.Snapshot
+		found, unreadable bool
+	}{
+		"it is a backup":        {backupWith(proxyWorks), true, false},
+		"it lacks the instance": {&spec.Snapshot{}, false, false},
+		"it does not respond":   {nil, false, true},
+	} {
+		found, unreadable := gateWithPartner(holderWith(proxyWorks), c.partner).FindOtherMember(t.Context(), "web")
+		if found != c.found || unreadable != c.unreadable {
+			t.Errorf("%s: found: %t, unreadable: %t", name, found, unreadable)
+		}
+	}
+}

@@ -2,6 +2,8 @@ package readiness
 
 import (
 	"context"
+	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -225,4 +227,55 @@ func TestWithdrawnDirectorStandsInWhileNoOtherAnnounces(t *testing.T) {
 			t.Errorf("beside %+v, it stands in: %t", other, got)
 		}
 	}
+}
+
+func TestYieldNamesItsSuccessor(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := newHolderUnderReview()
+		h.own, h.other = holderWith(proxyDown), backupWith(proxyWorks)
+		h.other.Addresses = addressOfD2
+
+		var successor []netip.Addr
+		h.Yield = func(context.Context, spec.Subject, string) { successor = h.Gate.Successor("web") }
+		for range 5 {
+			time.Sleep(h.review(t.Context()))
+		}
+		if !slices.Equal(successor, addressOfD2) {
+			t.Errorf("the successor is %v", successor)
+		}
+	})
+}
+
+func TestOnlyAFailingHolderReportsWhyItStays(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		own  *spec.Snapshot
+		rule spec.Rule
+	}{
+		"it serves":             {holderWith(proxyWorks), ""},
+		"its real servers fail": {withFailingServer(holderWith(proxyWorks)), spec.RuleHeld},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				h := newHolderUnderReview()
+				h.own, h.other = c.own, backupWith(proxyWorks, heldBack)
+				h.Recheck()
+				h.want(t, "", c.rule)
+			})
+		})
+	}
+}
+
+func TestHolderThatYieldedToATimeoutMayReturnImmediately(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		h := newHolderUnderReview()
+		h.own, h.other = holderWith(proxySlow), backupWith(proxyWorks)
+		h.want(t, "yield", spec.RuleHoldDown)
+
+		if _, ofReturn := h.Gate.holdDowns.ends(groupOf(h.own, web)); !ofReturn.IsZero() {
+			t.Errorf("its return is delayed by %s", time.Until(ofReturn))
+		}
+	})
 }
