@@ -37,7 +37,10 @@ func TestCommonInputsAreAddedToARunningPair(t *testing.T) {
 
 	err := s.OnDirectors(func(n *stacks.Node) error {
 		const hook = "/etc/lvs-agent/scripts/claim"
-		return errors.Join(n.WriteFile(ctx, hook, "#!/bin/sh\ntest \"$LVS_SECRET\" = "+secret+"\n"), n.Run(ctx, "chmod 755 "+hook))
+		return errors.Join(
+			n.WriteFile(ctx, hook, "#!/bin/sh\ntest \"$LVS_SECRET\" = "+secret+"\n"),
+			n.Run(ctx, "chmod 755 "+hook),
+			n.Run(ctx, fmt.Sprintf("ip address add 2001:db8::%s/64 dev eth0 nodad", n.Address)))
 	})
 	if err != nil {
 		t.Fatal(err)
