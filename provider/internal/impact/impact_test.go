@@ -36,12 +36,20 @@ type groupChange struct {
 	before, after weights
 	renamedTo     string
 	unknown       bool
+	// replacedFor is the unknown attribute that forces a replacement.
+	replacedFor string
+}
+
+// knownExcept returns a Change.Known for one unknown attribute, or for none.
+func knownExcept(unknown string) func(...string) bool {
+	return func(attributes ...string) bool { return !slices.Contains(attributes, unknown) }
 }
 
 func servers(g groupChange) resource {
 	return func(ctx context.Context, p *Plan, snapshots map[string]*spec.Snapshot) diag.Diagnostics {
 		type group = spec.RealServerGroup
 		c := Change[group]{Key: cmp.Or(g.renamedTo, "web"), Snapshots: snapshots, Before: map[string]Present[group]{}, After: map[string]group{}}
+		c.Replaces, c.Known = g.replacedFor != "", knownExcept(g.replacedFor)
 		for d := range snapshots {
 			if g.before != nil {
 				c.Before[d] = Present[group]{"web", g.before.group()}
@@ -88,8 +96,8 @@ func maintenance(n byte, drains bool) resource {
 	}
 }
 
-// warnings starts each resource a gap after the previous one, and returns the summaries.
-func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) string {
+// run starts each resource a gap after the previous one, and returns the diagnostics of each.
+func run(t *testing.T, p *Plan, gap time.Duration, resources ...resource) []diag.Diagnostics {
 	var running sync.WaitGroup
 	snapshots, results := p.Cluster().CurrentSnapshots(t.Context()), make([]diag.Diagnostics, len(resources))
 	for i, planOne := range resources {
@@ -100,8 +108,13 @@ func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) s
 		time.Sleep(gap)
 	}
 	running.Wait()
+	return results
+}
+
+// warnings is run, but returns the summaries.
+func warnings(t *testing.T, p *Plan, gap time.Duration, resources ...resource) string {
 	var summaries []string
-	for _, d := range slices.Concat(results...) {
+	for _, d := range slices.Concat(run(t, p, gap, resources...)...) {
 		if !strings.Contains(d.Detail(), "Unless") {
 			t.Errorf("%q has no condition: %s", d.Summary(), d.Detail())
 		}
@@ -122,32 +135,40 @@ var (
 
 const soon = 100 * time.Millisecond
 
-type changes = []resource
+type (
+	changes = []resource
+	given   = []spec.Change
+)
 
 func TestPlanWarnsOnceIfAServiceLosesItsLastServer(t *testing.T) {
 	const warns = "A Resource Gives Up the Last Server of Virtual Server web"
-	type given = []spec.Change
+	const outage = "Replacing the Servers of Virtual Server web Can Cause an Outage"
+	createShop, fillShop := service("", "shop"), servers(groupChange{after: weights{3: 1}, renamedTo: "shop"})
 	type test struct {
 		given given
 		plan  changes
 		want  string
 	}
 	clusterstub.Run(t, map[string]test{
-		"one stays":                         {nil, changes{destroy(one)}, ""},
-		"all destroyed":                     {nil, changes{service("web", "web"), destroy(one), destroy(two)}, warns},
-		"weight 0":                          {nil, changes{servers(groupChange{before: both, after: weights{1: 0, 2: 0}})}, warns},
-		"unusable servers stay":             {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, warns},
-		"fails open":                        {given{st.Web(`"fail_open":{}`), st.Server(90)}, changes{destroy(both)}, ""},
-		"already down":                      {given{st.Drain(1), st.Weight(2, 0), st.Server(90)}, changes{destroy(one)}, ""},
-		"replacement is planned later":      {nil, changes{destroy(both), create(weights{3: 1})}, ""},
-		"replacement without weight":        {nil, changes{destroy(both), create(weights{3: 0})}, warns},
-		"unknown replacement":               {nil, changes{destroy(both), servers(groupChange{after: weights{}, unknown: true})}, ""},
-		"another resource takes over":       {nil, changes{destroy(both), create(one)}, ""},
-		"service is destroyed":              {nil, changes{destroy(both), service("web", "")}, ""},
-		"service is renamed":                {nil, changes{service("web", "shop"), servers(groupChange{before: both, after: both, renamedTo: "shop"})}, ""},
-		"service passes on without servers": {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, warns},
-		"drains":                            {nil, changes{drain(1), drain(2), drain(2)}, "An Action Drains the Last Server of Virtual Server web"},
-		"drain moves on":                    {given{st.Drain(1)}, changes{endDrain(1), drain(2)}, ""},
+		"one stays":                          {nil, changes{destroy(one)}, ""},
+		"all destroyed":                      {nil, changes{service("web", "web"), destroy(one), destroy(two)}, warns},
+		"weight 0":                           {nil, changes{servers(groupChange{before: both, after: weights{1: 0, 2: 0}})}, warns},
+		"unusable servers stay":              {given{st.Server(90), st.Drain(2), st.Weight(3, 0)}, changes{destroy(one)}, warns},
+		"fails open":                         {given{st.Web(`"fail_open":{}`), st.Server(90)}, changes{destroy(both)}, ""},
+		"already down":                       {given{st.Drain(1), st.Weight(2, 0), st.Server(90)}, changes{destroy(one)}, ""},
+		"replacement is planned later":       {nil, changes{destroy(both), create(weights{3: 1})}, ""},
+		"replacement without weight":         {nil, changes{destroy(both), create(weights{3: 0})}, warns},
+		"unknown replacement":                {nil, changes{destroy(both), servers(groupChange{after: weights{}, unknown: true})}, ""},
+		"another resource takes over":        {nil, changes{destroy(both), create(one)}, ""},
+		"service is destroyed":               {nil, changes{destroy(both), service("web", "")}, ""},
+		"service is renamed":                 {nil, changes{service("web", "shop"), servers(groupChange{before: both, after: both, renamedTo: "shop"})}, ""},
+		"service passes on without servers":  {nil, changes{service("web", ""), service("", "shop"), destroy(both)}, warns},
+		"service passes on with new servers": {nil, changes{createShop, fillShop, destroy(both)}, ""},
+		"only the port passes on":            {nil, changes{ports(serviceChange{from: "web", to: "web", options: port81}), createShop, fillShop, destroy(both)}, warns},
+		"replaced for an unknown service":    {nil, changes{servers(groupChange{before: both, replacedFor: "virtual_server"})}, outage},
+		"replaced for another unknown":       {nil, changes{servers(groupChange{before: both, replacedFor: "address"})}, warns},
+		"drains":                             {nil, changes{drain(1), drain(2), drain(2)}, "An Action Drains the Last Server of Virtual Server web"},
+		"drain moves on":                     {given{st.Drain(1)}, changes{endDrain(1), drain(2)}, ""},
 	}, func(t *testing.T, c test) {
 		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(c.given...), "vi"))
 		p := NewPlan(cluster, &plan.State{})
@@ -173,6 +194,7 @@ func TestPlanWarnsOnceOfServersInUse(t *testing.T) {
 		"closed connections":  {closed: true, plan: changes{destroy(one)}},
 		"on additional ports": {service: `"additional_ports":["443"]`, closed: true, plan: changes{destroy(one)}},
 		"UDP flows":           {service: `"protocol":"udp"`, closed: true, plan: changes{destroy(one)}, want: first},
+		"no UDP flows":        {service: `"protocol":"udp"`, plan: changes{destroy(weights{3: 1})}},
 		"no connections":      {plan: changes{destroy(weights{3: 1})}},
 		"taken over":          {plan: changes{destroy(one), create(one)}},
 		"unknown update":      {plan: changes{servers(groupChange{before: both, after: weights{}, unknown: true})}},
@@ -217,6 +239,33 @@ func TestLateResourceAddsNothingToAWarning(t *testing.T) {
 		p.Refreshed()
 		if got := warnings(t, p, time.Minute, c.plan...); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
+		}
+	})
+}
+
+func TestPlanWaitsOnlyWhileItsResultIsOpen(t *testing.T) {
+	const pause = time.Second
+	move := ports(serviceChange{from: "web", to: "web", options: port81})
+	type test struct {
+		plan []changes
+		want time.Duration
+	}
+	clusterstub.Run(t, map[string]test{
+		"service keeps its port":      {[]changes{{ports(serviceChange{from: "web", to: "web"})}, {movedServers}}, 0},
+		"service leaves its port":     {[]changes{{move}}, pause},
+		"second wait is half as long": {[]changes{{move}, {movedServers}}, pause + pause/2},
+		"only the first server waits": {[]changes{{move}, {movedServers}, {movedServers}}, pause + pause/2},
+		"last server leaves":          {[]changes{{destroy(both)}}, pause},
+		"last server is replaced":     {[]changes{{destroy(both), create(weights{3: 1})}}, pollInterval},
+	}, func(t *testing.T, c test) {
+		cluster, _ := clusterstub.New(t, st.Snapshot(st.State(), "vi"))
+		p, began := NewPlan(cluster, plan.NewState(pause)), time.Now()
+		p.Refreshed()
+		for _, together := range c.plan {
+			run(t, p, time.Millisecond, together...)
+		}
+		if got := time.Since(began).Truncate(pollInterval); got != c.want {
+			t.Errorf("the plan takes %s, want %s", got, c.want)
 		}
 	})
 }
