@@ -59,11 +59,27 @@ func partlyKnownInstance(name string, vip byte) resource {
 	return planned(VRRPInstance, change)
 }
 
+// update plans a change of the existing resource with this ID.
+func update[Spec any](record Recorder[Spec], owner string, change Change[Spec]) resource {
+	change.Owner = owner
+	return planned(record, change)
+}
+
+// unknownWeb plans an update of the virtual server that has unknown values.
+func unknownWeb(options ...string) resource {
+	return update(VirtualServer, "w", Change[spec.VirtualServer]{Key: "web", PlannedKey: "web", Spec: new(st.Service(options...)), Unknown: true})
+}
+
+// unknownVIPs plans an update of an instance that may get any VIP.
+func unknownVIPs(name string) resource {
+	return update(VRRPInstance, name, Change[spec.VRRPInstance]{Key: name, Spec: &spec.VRRPInstance{}, Unknown: true})
+}
+
 func instanceChange(name string, vip byte) Change[spec.VRRPInstance] {
 	return Change[spec.VRRPInstance]{Key: name, Spec: new(st.State(st.Instance(name, vip)).VRRPInstances[name])}
 }
 
-// announced merges the notes that a director has received: "-1" is a removed server, and "3=1" a weight.
+// announced merges the notes that a director has received: "-1" is a removed server, "3=1" a weight, and "moves?" tentative.
 func announced(t *testing.T, d *clusterstub.Director) string {
 	all := map[string]bool{}
 	for _, n := range clusterstub.Bodies[spec.PlanNoteRequest](t, d) {
@@ -73,6 +89,9 @@ func announced(t *testing.T, d *clusterstub.Director) string {
 		e := n.Edit
 		for flag, set := range map[string]bool{"compound": e.Compound, "unknown": e.AddsUnknown, "rechecks": e.Rechecks,
 			"updates": e.Updates != "", "moves": e.Moves, "destroys": e.Destroys, "vip-": e.RemovesVIP, "vip+": e.AddsVIP} {
+			if n.To != "" {
+				flag += "?"
+			}
 			all[flag] = all[flag] || set
 		}
 		for _, address := range e.Removes {
@@ -89,6 +108,7 @@ const check = `"health_check":{"tcp":{}}`
 
 func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 	const quorum2, newVIP = `"quorum":{"weight":2}`, `"address":"192.0.2.101"`
+	const hysteresis, nat = `"quorum":{"weight":2,"hysteresis":1}`, `"forwarding_method":"nat"`
 	type given = []spec.Change
 	type plan = []resource
 	type test struct {
@@ -137,6 +157,17 @@ func TestEditIsCompoundIfSomeOrderInterruptsTheService(t *testing.T) {
 		"service moves to an unknown VIP":     {nil, plan{partlyKnownInstance("vi", 100), web(newVIP)}, "compound moves updates vip+"},
 		"service moves to an unknown address": {nil, plan{instance("new", 101), web(`"address":""`)}, "compound moves updates vip+"},
 		"service and VIP are destroyed":       {nil, plan{instance("vi", 101), planned(VirtualServer, Change[spec.VirtualServer]{Key: "web"})}, "compound destroys vip-"},
+		"exactly the quorum remains":          {nil, plan{put(1, `"weight":0`), put(2, `"weight":5`)}, "1=0 2=5"},
+		"weight within the hysteresis":        {given{st.Web(hysteresis), st.Weight(1, 5), st.Weight(2, 5)}, plan{put(1, `"weight":2`)}, "1=2"},
+		"weight covers the hysteresis":        {given{st.Web(hysteresis), st.Weight(1, 5), st.Weight(2, 5)}, plan{put(1, `"weight":3`)}, ""},
+		"hysteresis is removed":               {given{st.Web(hysteresis), st.Server(3)}, plan{web(), destroy(1)}, "-1 compound updates"},
+		"port does not fit one server":        {given{st.Server(2, nat), st.Server(3, nat), st.Server(4, nat)}, plan{web(`"port":81`), destroy(1)}, "-1 compound updates"},
+		"known update is certain":             {nil, plan{update(VirtualServer, "w", Change[spec.VirtualServer]{Key: "web", PlannedKey: "web", Spec: new(st.Service(check))})}, "updates"},
+		"unknown update is tentative":         {nil, plan{unknownWeb()}, "updates?"},
+		"unknown update moves to a new VIP":   {nil, plan{unknownWeb(newVIP), instance("new", 101)}, "compound moves? updates? vip+"},
+		"unknown update may add the VIP":      {nil, plan{web(newVIP), unknownVIPs("other")}, "compound moves updates vip+?"},
+		"unknown update of a group":           {given{st.Grouped()}, plan{update(RealServerGroup, "g", Change[spec.RealServerGroup]{Key: "web", Spec: &spec.RealServerGroup{}, Unknown: true})}, "unknown?"},
+		"unknown create of a group":           {nil, plan{planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &spec.RealServerGroup{}, Unknown: true})}, "-1 -2 unknown"},
 		"VIP moves to anycast": {nil, plan{instance("vi", 101),
 			planned(AnycastAddress, Change[spec.AnycastAddress]{Key: "a", Spec: &spec.AnycastAddress{Addresses: []netip.Addr{st.VIP(100)}}})}, "compound vip+ vip-"},
 	}, func(t *testing.T, c test) {
@@ -207,5 +238,44 @@ func TestLargeEditIsSplit(t *testing.T) {
 	err := planned(RealServerGroup, Change[spec.RealServerGroup]{Key: "web", Spec: &large})(t.Context(), &Plan{State: &state.State{}}, c)
 	if got := len(strings.Fields(announced(t, directors[0]))); got != 202 || err != nil {
 		t.Errorf("%d servers announced, want 202: %v", got, err)
+	}
+}
+
+// planAll plans resources in order on one director, and returns that director.
+func planAll(t *testing.T, s *spec.Snapshot, resources ...resource) *clusterstub.Director {
+	t.Helper()
+	p := Plan{State: &state.State{}}
+	c, directors := clusterstub.New(t, s)
+	for _, plan := range resources {
+		if err := plan(t.Context(), &p, c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return directors[0]
+}
+
+func TestUnchangedEditIsNotAnnouncedAgain(t *testing.T) {
+	if notes := planAll(t, st.Snapshot(st.State()), web(check), instance("new", 101)).Writes(); len(notes) != 1 {
+		t.Errorf("%s, want one note", notes)
+	}
+}
+
+func TestDiscoveryRuleReplacesItsServersUnlessOnlyItsTimingChanges(t *testing.T) {
+	const rule, replaces = `"file":"/a.json","networks":["10.0.0.0/8"]`, "-1 -2 unknown"
+	for change, want := range map[string]string{
+		`"interval":"1m"`:            "",
+		`"file":"/b.json"`:           replaces,
+		`"weight":5`:                 replaces,
+		`"networks":["10.0.0.0/24"]`: replaces,
+	} {
+		s := st.Snapshot(st.State(st.Grouped()))
+		present := s.VirtualServers["web"]
+		present.Discovery = new(st.Decode[spec.Discovery](rule))
+		s.VirtualServers["web"] = present
+
+		after := spec.RealServerGroup{Discovery: new(st.Decode[spec.Discovery](rule, change))}
+		if got := announced(t, planAll(t, s, update(RealServerGroup, "g", Change[spec.RealServerGroup]{Key: "web", Spec: &after}))); got != want {
+			t.Errorf("%s: %q, want %q", change, got, want)
+		}
 	}
 }
