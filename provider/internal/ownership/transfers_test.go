@@ -5,7 +5,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/terraform-plugin-log/tflogtest"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
@@ -173,4 +176,19 @@ func TestEndpointImpliesARenameOnlyBetweenTwoNames(t *testing.T) {
 			t.Errorf("%s: the present name is %+v, want a rename: %t", name, got, c.renamed)
 		}
 	}
+}
+
+func TestCreatesShareOneWaitForTransfers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		state := &planned.State{}
+		p, began := NewTransfers(nil, state), time.Now()
+		p.AwaitTransfer(t.Context(), "d1", service("web"))
+
+		var log strings.Builder
+		transferred := p.AwaitTransfer(tflogtest.RootLogger(t.Context(), &log), "d1", service("shop"))
+
+		if took := time.Since(began); transferred || took != state.Pause() || log.Len() > 0 {
+			t.Errorf("transferred: %t after %s; the second create logs %q", transferred, took, &log)
+		}
+	})
 }
