@@ -77,3 +77,32 @@ func TestDeafBackupDisplacesNoRouter(t *testing.T) {
 	r.expect(r.pass(2 * time.Second))
 	r.expect(r.pass(250*time.Millisecond), SendAdvert{200}, Announce{})
 }
+
+func TestUnrelatedChangeLeavesALastResortOnSchedule(t *testing.T) {
+	t.Parallel()
+
+	down := activeDownInterval(200, second)
+	for name, prepare := range map[string]func(*deafRouter){
+		"announcing": func(r *deafRouter) { r.setDeaf(true); r.pass(down) },
+		"muted":      func(r *deafRouter) { r.pass(down); r.setDeaf(true) },
+		"recovering": func(r *deafRouter) { r.pass(down); r.setDeaf(true); r.pass(time.Minute); r.setDeaf(false) },
+	} {
+		r := newDeafRouter(t)
+		prepare(r)
+		before, _ := r.Deadline()
+
+		actions := r.Step(r.now+ms, Configure{r.Parameters()})
+		if after, _ := r.Deadline(); len(actions) > 0 || after != before {
+			t.Errorf("%s: actions %v, and the deadline moves from %s to %s", name, actions, before, after)
+		}
+	}
+}
+
+func TestDeafRouterResignsWhenItsTimeToAnnounceIsOver(t *testing.T) {
+	t.Parallel()
+
+	r := newDeafRouter(t)
+	r.setDeaf(true)
+	r.expect(r.pass(activeDownInterval(200, second)+announceTime-1), SendAdvert{lowestPriority}, Acquire{}, SendAdvert{lowestPriority})
+	r.expect(r.pass(1), SendAdvert{0})
+}

@@ -34,6 +34,8 @@ func TestBackupTakesOverImmediatelyWhenThePriorityDrops(t *testing.T) {
 		"preempt_delay":     {fast(100, func(p *Parameters) { p.PreemptDelay = 5 * second }), []Event{peer(90)}, 14*second + down},
 		"manual failover":   {fast(100, nil), []Event{Failover{}, peer(90)}, never},
 		"fails here too":    {fast(100, nil), []Event{peer(90), Configure{fast(40, nil)}}, never},
+		"fails to a tie":    {fast(100, nil), []Event{peer(90), Configure{fast(90, nil)}}, never},
+		"unrelated change":  {fast(100, nil), []Event{peer(90), Configure{fast(100, nil)}}, 10*second + SkewTime(100, fastSkewInterval)},
 	} {
 		got := takeoverTime(c.own, func(s int) []Event {
 			switch {
@@ -66,7 +68,12 @@ func TestActiveRouterAdvertisesADropImmediately(t *testing.T) {
 	for name, c := range map[string]struct {
 		next Parameters
 		due  bool
-	}{"drop": {fast(90, nil), true}, "rise": {fast(200, nil), false}, "without a tracker": {gated(90), false}} {
+	}{
+		"drop":              {fast(90, nil), true},
+		"rise":              {fast(200, nil), false},
+		"same priority":     {fast(150, nil), false},
+		"without a tracker": {gated(90), false},
+	} {
 		m, now := NewMachine(fast(150, nil)), activeDownInterval(150, second)
 		m.Step(0, Startup{})
 		m.Step(now, Timer{})

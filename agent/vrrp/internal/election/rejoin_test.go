@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
 func (s *scripted) loseLink(outage time.Duration) *scripted {
@@ -46,7 +48,7 @@ func TestAFlappingLinkSkipsOnlyOneElection(t *testing.T) {
 func TestARouterThatWasDeafOnlyBrieflyResumesAtOnce(t *testing.T) {
 	t.Parallel()
 
-	for deaf, staysMuted := range map[time.Duration]bool{second / 2: false, 2 * second: true} {
+	for deaf, staysMuted := range map[time.Duration]bool{second / 2: false, second: true, 2 * second: true} {
 		s := &scripted{Machine: NewMachine(listening(nil))}
 		s.do(Startup{}).untilActive()
 		s.do(Configure{listening(func(p *Parameters) { p.Deaf = true })}).pause(deaf)
@@ -72,6 +74,41 @@ func TestTheLoserOfAPartitionDoesNotAnnounceWhenItEnds(t *testing.T) {
 
 		if announces := slices.Contains(s.Step(s.now+announceGap, Timer{}), Action(Announce{})); announces == hasBetterRival {
 			t.Errorf("with a better rival: %t, it announces: %t", hasBetterRival, announces)
+		}
+	}
+}
+
+func TestOnlyAFitRouterWithoutOtherEvidenceRejoins(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		inFault func(*scripted)
+		want    spec.VacancyCause
+	}{
+		"no evidence":     {func(*scripted) {}, spec.VacancyRejoined},
+		"proven silence":  {func(s *scripted) { s.wait(time.Minute) }, spec.VacancyRecovered},
+		"no partners":     {func(s *scripted) { s.do(Configure{listening(func(p *Parameters) { p.Partners = 0 })}) }, ""},
+		"deaf":            {func(s *scripted) { s.do(Configure{listening(func(p *Parameters) { p.Deaf = true })}) }, ""},
+		"manual failover": {func(s *scripted) { s.do(Failover{}) }, ""},
+	} {
+		s := &scripted{Machine: NewMachine(listening(nil))}
+		c.inFault(s.do(Fault{}))
+
+		if got := s.do(Startup{}, Rejoin{}).Claim().Cause; got != c.want {
+			t.Errorf("%s: the cause is %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestRouterSkipsAnElectionAgainAfterTheGap(t *testing.T) {
+	t.Parallel()
+
+	for outage, want := range map[time.Duration]bool{rejoinGap - 1: false, rejoinGap: true} {
+		s := &scripted{Machine: NewMachine(listening(nil))}
+		s.loseLink(second).do(Succeed{second}).untilActive()
+
+		if got := s.loseLink(outage).Claim().Exists(); got != want {
+			t.Errorf("after %s: claims is %t", outage, got)
 		}
 	}
 }

@@ -170,3 +170,65 @@ func TestElection_LeavingFaultNeverDisplacesAWorkingRouter(t *testing.T) {
 		}
 	})
 }
+
+func TestEveryKindOfClaimDefersUntilTheYieldExpires(t *testing.T) {
+	t.Parallel()
+
+	for cause, events := range map[spec.VacancyCause][]Event{
+		spec.VacancyResigned:  {Startup{}, peer(150), peer(0)},
+		spec.VacancyDropped:   {Startup{}, peer(150), peer(90)},
+		spec.VacancyRecovered: {peer(0), Startup{}},
+		spec.VacancyRejoined:  {Startup{}, Rejoin{}},
+	} {
+		for elapsed, want := range map[time.Duration]bool{deferral - 1: true, deferral: false} {
+			s := &scripted{Machine: NewMachine(listening(nil))}
+			if got := s.do(Yield{}, Fault{}).pause(elapsed).do(events...).Claim(); got.Cause != cause || got.Defers != want {
+				t.Errorf("%s, %s after a yield: %+v", cause, elapsed, got)
+			}
+		}
+	}
+}
+
+func TestRouterThatMustWaitClaimsNothing(t *testing.T) {
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		events []Event
+		want   bool
+	}{
+		"dropped":       {[]Event{peer(150), peer(90)}, true},
+		"veto":          {[]Event{peer(150), peer(90), Veto{}}, false},
+		"hold":          {[]Event{peer(0), Configure{listening(func(p *Parameters) { p.Hold = true })}}, false},
+		"blocking port": {[]Event{Rejoin{}, Configure{listening(func(p *Parameters) { p.Unheard = true })}}, false},
+	} {
+		s := &scripted{Machine: NewMachine(listening(nil))}
+		if got := s.do(Startup{}).do(c.events...).Claim(); got.Exists() != c.want {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+func TestBackupThatGivesWayTakesOverBeforeTheResignationIsWithdrawn(t *testing.T) {
+	t.Parallel()
+
+	for _, interval := range []time.Duration{10 * ms, 100 * ms, second} {
+		s := &scripted{Machine: NewMachine(own(lowestPriority))}
+		s.do(Startup{}, from("192.0.2.9", 150, interval), from("192.0.2.9", 0, interval), GiveWay{})
+
+		if got := s.untilActive(); got <= SkewTime(lowestPriority, interval) || got >= successorTimeout(interval) {
+			t.Errorf("interval %s: active after %s", interval, got)
+		}
+	}
+}
+
+func TestLastActiveRouterIsKnownInBackupAndInFault(t *testing.T) {
+	t.Parallel()
+
+	s := &scripted{Machine: NewMachine(listening(nil))}
+	s.do(Startup{})
+	for _, ev := range []Event{peer(150), Fault{}} {
+		if got := s.do(ev).LastActive(); got != peer(150).Source {
+			t.Errorf("in %s: %s", s.State(), got)
+		}
+	}
+}
