@@ -55,6 +55,14 @@ func with(s *spec.Snapshot, edits ...func(*service)) *spec.Snapshot {
 	return s
 }
 
+// withInstance edits the state of the instance "vi".
+func withInstance(s *spec.Snapshot, edit func(*spec.VRRPInstanceState)) *spec.Snapshot {
+	v := s.VRRPInstances["vi"]
+	edit(&v.Status)
+	s.VRRPInstances["vi"] = v
+	return s
+}
+
 // hearing makes the director receive the adverts of another router.
 func hearing(s *spec.Snapshot) *spec.Snapshot {
 	v := s.VRRPInstances["vi"]
