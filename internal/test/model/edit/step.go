@@ -65,6 +65,11 @@ func (t Transition) ChangesPool() bool {
 // MovesVIP reports whether the edits move a VIP between VRRP instances.
 func (t Transition) MovesVIP() bool { return t.changes("vrrp_instance.api") }
 
+// replacesService reports whether the web service's name changes together with its endpoint, so that Terraform replaces it.
+func (t Transition) replacesService() bool {
+	return t.changes("local.service") && (t.changes("local.vip") || t.changes("local.port"))
+}
+
 // ChangesElection reports whether the edits change the VIP or the trackers of the web service's instance.
 func (t Transition) ChangesElection() bool {
 	return slices.ContainsFunc([]string{"local.vip", instance + ".track_scripts", instance + ".track_interfaces", instance + ".track_virtual_servers"}, t.changes)
@@ -137,6 +142,7 @@ func (s Step) From(c Config) (t Transition, ok bool) {
 		return t, false
 	}
 	t.Edited = t.Prepared.edited(edits...)
+	t.Forced = t.Forced || t.replacesService()
 	t.Final = t.Edited
 	if t.Class != Right {
 		t.Final = t.Prepared.edited(edits[:len(edits)-1]...)
