@@ -64,6 +64,7 @@ func TestSequencesBreakNoRule(t *testing.T) {
 		"replacements that start up are checked first":                 "pair/servers/1: real_server.initial_state=up; dead-servers,create-first",
 		"a mistyped unit is rejected":                                  "pair/group/1: check_script.unit=lvs-agent.service @reboot:1; check_script.unit=lvs-agnet.service",
 		"a rename with a new VIP is announced":                         "master-master/group/10: new-vip real_server_group.virtual_server=lvs_virtual_server.web.name",
+		"a VIP returns after repeated partitions":                      "master-master/servers/1/derived: +partition:2,14s,7s; +partition:2,27s,1m +partition:2,1m35s,17s",
 		"a missed rename is no outage":                                 "anycast/group/1: real_server_group.virtual_server=lvs_virtual_server.web.name +crash:2,6.5s,23.2s +failover:3,7.7s,48s",
 		"a lower priority keeps new connections":                       "pair/group/1: vrrp_instance.members.d1.priority=50",
 		"the next apply deletes a moved VIP's old instance":            "pair/group/10: merge-instances +disk-full:2,11.6s,20s",

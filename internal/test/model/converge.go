@@ -22,6 +22,21 @@ const abandonedStage = 10 * time.Minute
 // has failed repeatedly.
 const longestFlapping = 8 * time.Minute
 
+// networkDamping returns how long the directors say that they still wait after repeated network failures.
+func (r *runner) networkDamping(ctx context.Context) (longest time.Duration) {
+	for _, d := range r.directors {
+		if !d.serves() {
+			continue
+		}
+
+		snapshot, _ := d.snapshot(ctx) // the comparison reports a director that does not respond
+		for _, instance := range snapshot.VRRPInstances {
+			longest = max(longest, time.Until(instance.Status.Network.FlappingUntil))
+		}
+	}
+	return min(longest, longestFlapping)
+}
+
 // eventually repeats a check, ever less often, until it passes or the time is over.
 func eventually(ctx context.Context, limit time.Duration, check func() error) error {
 	for start := time.Now(); ; time.Sleep(250*time.Millisecond + time.Since(start)/8) {

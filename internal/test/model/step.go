@@ -153,9 +153,14 @@ func (r *runner) settle(ctx context.Context, c edit.Config) error {
 	if t := r.transition; t.Class != edit.Right && strings.Contains(r.output, "Error: ") && !t.Final.Equal(t.Prepared) {
 		limit += abandonedStage // the correction may have nothing left to write
 	}
-	if c.Sets("vrrp_instance.web.yield_on") && r.step.Has(edit.ProxyDies, edit.ProxySick, edit.LosesRouter, edit.SendOnly, edit.ReceiveOnly) {
+
+	mayFlap := r.step.Has(edit.ProxyDies, edit.ProxySick, edit.LosesRouter, edit.SendOnly, edit.ReceiveOnly)
+	if c.Sets("vrrp_instance.web.yield_on") && mayFlap {
 		limit += longestFlapping
+	} else if mayFlap || r.step.Has(edit.Partition) {
+		limit += r.networkDamping(ctx) // a derived yield_on follows the network too
 	}
+
 	return eventually(ctx, limit, func() error {
 		if err := r.compare(ctx, c); err != nil {
 			return err
