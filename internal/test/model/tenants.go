@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"regexp"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -40,6 +41,9 @@ func (r *runner) claimAsReader(ctx context.Context, d *node) error {
 	return overreachError{fmt.Errorf("the reader has hidden an unmanaged object on %s", d.name)}
 }
 
+// probedServer matches the real server in a rejection, which varies between equal requests.
+var probedServer = regexp.MustCompile(`192\.0\.2\.2\d:\d+`)
+
 // guessAsReader tries changes of the web service with the right password of its health check and with a wrong one. The
 // responses must be the same.
 func (r *runner) guessAsReader(ctx context.Context, d *node, c edit.Config) error {
@@ -60,7 +64,7 @@ func (r *runner) guessAsReader(ctx context.Context, d *node, c edit.Config) erro
 			if succeeded(status) {
 				response = "accepted" // the rest has live counters
 			}
-			responses = append(responses, response)
+			responses = append(responses, probedServer.ReplaceAllString(response, "SERVER"))
 		}
 		if responses[0] != responses[1] {
 			return overreachError{fmt.Errorf("the reader can tell the right password from a wrong one: %q", responses)}
