@@ -175,7 +175,7 @@ resource "lvs_vrrp_instance" "many" {
   interface         = "eth0"
   virtual_addresses = ["192.0.2.${count.index + 100}/24"]
   members           = { d1 = { priority = 150 }, d2 = { priority = 100 + %[2]d } }
-  track_scripts     = { (lvs_check_script.many[count.index].name) = { weight = -10 } }
+  track_scripts     = { (lvs_check_script.many[count.index].name) = { weight = -60 } }
 }
 resource "lvs_virtual_server" "many" {
   count             = %[1]d

@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
@@ -127,11 +128,20 @@ func TestExamplesOfModulesWorkByCopyAndPaste(t *testing.T) {
 				testmark.Full(t, "TestModulesPassTheirOwnTests", "TestExamplesOfModulesWorkByCopyAndPaste/all")
 			}
 			t.Parallel()
-			w := newWorkspace(t, provider, "", providerBlock(newDirectors(t, "d1", "d2"), "ca_cert_file = null", "token_file = null"))
+			directors := newDirectors(t, "d1", "d2")
+			w := newWorkspace(t, provider, "", providerBlock(directors, "ca_cert_file = null", "token_file = null"))
 			copyModules(t, w.dir)
 			w.pasteExample(t, name, "")
 			w.must(t, "get")
 			w.must(t, "apply", "-auto-approve")
+
+			// Every simulated check passes, which would make both databases primaries.
+			if name == "database-primary" {
+				directors["d2"].report(func(s *spec.Status) {
+					s.CheckScripts = amended(s.CheckScripts, func(_ string, v *spec.CheckScriptStatus) { v.Passing = false })
+				})
+			}
+
 			output := w.must(t, "plan", "-detailed-exitcode")
 			if !strings.Contains(output, "No changes.") {
 				t.Errorf("the second plan says:\n%s", output)

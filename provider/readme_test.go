@@ -12,6 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	tfjson "github.com/hashicorp/terraform-json"
+
+	labdirector "github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 )
 
 // devEndpoint is where the README expects `lvs-agent run --dev`.
@@ -57,7 +59,7 @@ func TestReadmeExampleAppliesAndShowsDrift(t *testing.T) {
 	director := newDirectorsWith(t, "", "d1")["d1"]
 	w := quickWorkspace(t, "", "")
 	w.write(t, "main.tf", strings.Replace(shown, devEndpoint, director.url, 1))
-	if output := w.must(t, "apply", "-auto-approve"); strings.Contains(output, "Warning") {
+	if output := w.must(t, "apply", "-auto-approve"); labdirector.Warnings(output) != nil {
 		t.Errorf("the apply warns:\n%s", output)
 	}
 	w.must(t, "plan", "-detailed-exitcode")

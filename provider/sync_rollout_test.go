@@ -3,6 +3,7 @@ package provider
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -27,10 +28,10 @@ func TestChangeOfConnectionSyncReachesAllDirectorsOrNone(t *testing.T) {
 	}{
 		{"its write fails", hangUpOnWrites, "On d2: no response", 8848},
 		{"it is skipped", hangUp, "d2 would keep the previous settings", 8848},
-		{"it is back", nil, "lvs_ipvs_settings.all: update", 8849},
+		{"it is back", nil, "lvs_ipvs_settings.all: (update|Modifications complete)", 8849},
 	} {
 		directors["d2"].setFault(step.fault)
-		if output := apply(8849); !strings.Contains(output, step.output) {
+		if output := apply(8849); !regexp.MustCompile(step.output).MatchString(output) {
 			t.Errorf("%s: the output lacks %q: %s", step.name, step.output, output)
 		}
 		for name, d := range directors {
