@@ -168,6 +168,7 @@ func TestPlanWarnsOfASecretThatChangesWithoutItsVersion(t *testing.T) {
 			t.Parallel()
 			config := twoMemberInstance(newDirectors(t, "d1", "d2"), virtualAddressLine+attributes, "", "")
 			w := quickWorkspace(t, "", "")
+			w.write(t, "versions.tf", "terraform {\n  required_providers { lvs = { source = \"lvs-director/lvs\" } }\n}\n")
 			run := func(secret string, command ...string) string {
 				w.write(t, "main.tf", strings.Replace(config, "SECRET", secret, 1))
 				return strings.Join(strings.Fields(w.must(t, command...)), " ")
