@@ -145,9 +145,9 @@ type Balancer struct {
 	// served is the last request that a pass has served, and failure is the error of that pass.
 	served  uint64
 	failure drift.Failure
-	// recordsFailure is why the last pass could not update the records of services and drains on disk. The table is still
+	// cleanupFailure is why the last pass could not remove services and drains from the records on disk. The table is still
 	// correct, so no request fails for it.
-	recordsFailure drift.Failure
+	cleanupFailure drift.Failure
 
 	// filling is set if the last pass gave a service its first real server, and others may wait for theirs.
 	filling bool
@@ -208,10 +208,10 @@ func New(c Config) *Balancer {
 			Ends:      "the IPVS table matches the desired state again",
 			Summarize: summary,
 		},
-		recordsFailure: drift.Failure{
+		cleanupFailure: drift.Failure{
 			Log:    c.Log,
-			Begins: "the IPVS table is up to date, but its records in the state file are not; retrying",
-			Ends:   "the records of the IPVS table in the state file are up to date again",
+			Begins: "the IPVS table is up to date, but removed services could not be deleted from the state file; retrying",
+			Ends:   "removed services are now deleted from the state file",
 		},
 
 		wake: make(chan struct{}, 1),
@@ -328,7 +328,7 @@ func (b *Balancer) runPass(ctx context.Context, cause drift.Cause) (o drift.Outc
 		}
 	}
 
-	o.Failed = b.failure.Err() != nil || b.recordsFailure.Err() != nil
+	o.Failed = b.failure.Err() != nil || b.cleanupFailure.Err() != nil
 	o.NextStep = b.nextStep(time.Now(), o.Failed)
 	return o
 }

@@ -565,15 +565,14 @@ func TestLedger_HasAServiceBeforeTheKernel(t *testing.T) {
 	})
 }
 
-func TestLedger_ServiceThatCannotBeRecordedIsServed(t *testing.T) {
+func TestLedger_ServiceThatCannotBeRecordedIsNotAdded(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
-		d.ledger.setFull(true)
+		d.ledger.broken = syscall.ENOSPC
 		d.Set(plain(weights{a: 1}))
-		d.sync()
-		d.wants(tableOf("192.0.2.100:80")...)
-		if log := d.log.String(); !strings.Contains(log, syscall.ENOSPC.Error()) {
-			t.Errorf("the log is\n%s", log)
+		if err := d.Sync(t.Context()); !errors.Is(err, syscall.ENOSPC) {
+			t.Errorf("error is %v, want %v", err, syscall.ENOSPC)
 		}
+		d.wants()
 	})
 }
 

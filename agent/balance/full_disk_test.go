@@ -1,10 +1,10 @@
 package balance
 
 import (
-	"fmt"
+	"errors"
 	"strings"
+	"syscall"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
@@ -12,7 +12,7 @@ import (
 )
 
 // A full disk that prevents recording one service does not block other changes.
-func TestFullDisk_NoServiceWaits(t *testing.T) {
+func TestFullDisk_OnlyNewServicesWait(t *testing.T) {
 	onDirector(t, drift.Repair, func(t *testing.T, d *director) {
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Healthy)
@@ -26,58 +26,28 @@ func TestFullDisk_NoServiceWaits(t *testing.T) {
 		more.Port = 81
 		want.VirtualServers["more"] = more
 		d.SetDesired(want, "more")
-		if err := d.SyncServices(t.Context(), "more"); err != nil {
-			t.Error(err)
+		err := d.SyncServices(t.Context(), "more")
+		if of, ok := errors.AsType[*spec.ObjectError](err); !ok || of.Name != "more" || !errors.Is(err, syscall.ENOSPC) {
+			t.Errorf("error is %v, want one about more that is %v", err, syscall.ENOSPC)
 		}
 		d.checks.set(a, spec.Unhealthy)
 		d.Trigger("web")
-		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1",
-			"-A -t 192.0.2.100:81 -s wrr")
+		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 0", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1")
 		time.Sleep(10 * drift.DefaultResyncInterval)
 		d.checks.set(a, spec.Healthy)
 		d.checks.set(b, spec.Unhealthy)
 		d.Trigger("web")
+		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 0")
+		status, _, _ := d.Status(t.Context())
+		if more, web := status["more"], status["web"]; more.State != spec.ServiceDegraded || !strings.Contains(more.Reason, "no space left") || web.State != spec.ServiceUp {
+			t.Errorf("more is %s (%s), web is %s", more.State, more.Reason, web.State)
+		}
+
+		d.ledger.setFull(false)
+		time.Sleep(drift.DefaultResyncInterval)
 		d.wants("-A -t 192.0.2.100:80 -s wrr", "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w 1", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 0",
 			"-A -t 192.0.2.100:81 -s wrr")
-		if status, _, _ := d.Status(t.Context()); status["web"].State != spec.ServiceUp {
-			t.Errorf("web is %s", status["web"].State)
-		}
-
-		d.ledger.setFull(false)
-		time.Sleep(drift.DefaultResyncInterval)
-		d.wantsLedger("tcp/192.0.2.100:80", "tcp/192.0.2.100:81")
 	})
-}
-
-// The disk can fill up between the stored change and its ledger entry.
-func TestFullDisk_ServiceMovesToItsNewEndpoint(t *testing.T) {
-	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
-		onPort := func(port int) spec.Desired {
-			return with(plain(weights{a: 1}), func(v *spec.VirtualServer) { v.Port = port })
-		}
-		d.moveTo(onPort(80))
-
-		d.ledger.setFull(true)
-		d.moveTo(onPort(81))
-		d.wants(tableOf("192.0.2.100:81")...)
-		d.moveTo(onPort(82))
-		d.wants(tableOf("192.0.2.100:82")...)
-
-		d.ledger.setFull(false)
-		time.Sleep(drift.DefaultResyncInterval)
-		d.wants(tableOf("192.0.2.100:82")...)
-		d.wantsLedger("tcp/192.0.2.100:82")
-	})
-}
-
-func (d *director) wantsLedger(services ...string) {
-	d.t.Helper()
-	synctest.Wait()
-
-	entries, err := d.ledger.Entries()
-	if got, want := fmt.Sprint(entries), fmt.Sprint(services); err != nil || got != want {
-		d.t.Errorf("the ledger has %s (%v), want %s", got, err, want)
-	}
 }
 
 func TestFullDisk_DeletedServiceIsForgottenWhenThereIsRoom(t *testing.T) {
@@ -88,7 +58,7 @@ func TestFullDisk_DeletedServiceIsForgottenWhenThereIsRoom(t *testing.T) {
 		d.Set(spec.Desired{})
 		d.sync()
 		d.wants()
-		if log := d.log.String(); !strings.Contains(log, "its records in the state file are not") || strings.Contains(log, "cannot update the IPVS table") {
+		if log := d.log.String(); !strings.Contains(log, "could not be deleted from the state file") || strings.Contains(log, "cannot update the IPVS table") {
 			t.Errorf("the log is\n%s", log)
 		}
 		d.ledger.setFull(false)

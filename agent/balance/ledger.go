@@ -22,14 +22,12 @@ type Ledger interface {
 // ledgerCache tracks which services the agent owns. It is the ledger's only writer, so it reads the ledger once.
 //
 // A service is recorded before it enters the table, and forgotten after it has left, so that a crash never orphans one.
-// Only a disk that fails changes that order, because clients must not wait for it. Balancer.passing guards the cache.
+// Entries are added and deleted only after the disk has accepted the change. Balancer.passing guards the cache.
 type ledgerCache struct {
 	disk Ledger
 	// ours has the ledger's entries, and is nil until it is read. An entry is false while it only reserves a service on
 	// standby, so that a takeover needs no disk. Until then, such a service in the table is another program's.
 	ours map[ipvs.ServiceKey]bool
-	// unwritten has the entries of ours that the disk has not accepted yet.
-	unwritten []ipvs.ServiceKey
 }
 
 // load reads the ledger on the first call. Call it before all other methods.
@@ -50,33 +48,34 @@ func (l *ledgerCache) load() error {
 	return nil
 }
 
-// record makes all services of a table ours, and reserves those on standby. That holds after an error too, and the next
-// call repeats the write.
+// record makes all services of a table ours, and reserves those on standby. After an error, only those that were
+// already in the ledger are ours.
 func (l *ledgerCache) record(desired ipvs.Table, waiting standby) error {
-	enter := func(key ipvs.ServiceKey) {
-		ours, known := l.ours[key]
-		if !known {
-			l.unwritten = append(l.unwritten, key)
-		}
-
-		_, wanted := desired[key]
-		l.ours[key] = ours || wanted
-	}
+	var more []ipvs.ServiceKey
 	for key := range desired {
-		enter(key)
+		if _, recorded := l.ours[key]; recorded {
+			l.ours[key] = true
+		} else if waiting[key] == "" {
+			more = append(more, key)
+		}
 	}
 	for key := range waiting {
-		enter(key)
+		if _, recorded := l.ours[key]; !recorded {
+			more = append(more, key)
+		}
 	}
-	if len(l.unwritten) == 0 {
+	if len(more) == 0 {
 		return nil
 	}
 
-	slices.SortFunc(l.unwritten, ipvs.ServiceKey.Compare)
-	if err := l.disk.Record(l.unwritten...); err != nil {
+	slices.SortFunc(more, ipvs.ServiceKey.Compare)
+	if err := l.disk.Record(more...); err != nil {
 		return fmt.Errorf("record the service as managed: %w", err)
 	}
-	l.unwritten = nil
+
+	for _, key := range more {
+		_, l.ours[key] = desired[key]
+	}
 	return nil
 }
 
@@ -134,6 +133,5 @@ func (l *ledgerCache) forgetGone(services []ipvs.ServiceKey, desired, actual ipv
 	for _, key := range gone {
 		delete(l.ours, key)
 	}
-	l.unwritten = slices.DeleteFunc(l.unwritten, func(key ipvs.ServiceKey) bool { return slices.Contains(gone, key) })
 	return nil
 }

@@ -88,8 +88,9 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	b.reportDrift(seen, services)
 
 	// Record which services are ours before they are in the table. After a crash in between, the next agent still knows
-	// them as its own. One that cannot be recorded is written anyway, because it may replace an endpoint that this pass removes.
-	recordErr := b.ledger.record(b.toRecord(seen, r.undo), seen.standby)
+	// them as its own. Services that cannot be recorded are not written.
+	ours := b.toRecord(seen, r.undo)
+	recordErr := b.ledger.record(ours, seen.standby)
 
 	// The goal is the desired table, with the external changes that the drift policy preserves and the former endpoints
 	// that are still retiring.
@@ -103,6 +104,14 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 
 	// Write and read back.
 	seen, left, err := b.write(ctx, seen, services, b.ledger.partOf(goal))
+	if recordErr != nil {
+		for _, key := range services {
+			if _, needed := ours[key]; needed && !b.ledger.has(key) {
+				left[key] = true
+				err = errors.Join(err, &spec.ObjectError{Kind: spec.KindVirtualServer, Name: seen.names[key], Err: recordErr})
+			}
+		}
+	}
 	b.recordApplied(seen, services, left)
 
 	// Publish the observation and the events.
@@ -113,14 +122,14 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 	b.watch.Passed(func(d spec.Drift) bool { return r.changed.has(d.Name) }, seen.drift(), seen.repaired)
 	b.publishStates(r.changed, part, seen)
 
-	b.recordsFailure.Set(errors.Join(recordErr, b.cleanUp(desired, seen)))
+	b.cleanUp(desired, seen)
 	b.publishDrains(r.changed)
 	b.loadModules(ctx, desired)
 	return err
 }
 
 // cleanUp deletes the records of the services and drained servers that have left the table.
-func (b *Balancer) cleanUp(desired spec.Desired, seen observation) error {
+func (b *Balancer) cleanUp(desired spec.Desired, seen observation) {
 	candidates := seen.services
 	if !seen.isPart() {
 		candidates = b.ledger.services()
@@ -129,13 +138,13 @@ func (b *Balancer) cleanUp(desired spec.Desired, seen observation) error {
 
 	ledgerErr := b.ledger.forgetGone(candidates, seen.desired, seen.table)
 	drainsErr := b.endDrains(desired, seen.table)
-	return errors.Join(ledgerErr, drainsErr, b.recordAdoptions())
+	b.cleanupFailure.Set(errors.Join(ledgerErr, drainsErr, b.recordAdoptions()))
 }
 
 // needsWholeTable reports whether a pass must compare the whole table, whatever was requested.
 func (b *Balancer) needsWholeTable() bool {
 	// Such a failure does not name the virtual servers that have to be retried.
-	if !onlyObjectErrors(b.failure.Err()) || b.recordsFailure.Err() != nil {
+	if !onlyObjectErrors(b.failure.Err()) || b.cleanupFailure.Err() != nil {
 		return true
 	}
 
