@@ -44,8 +44,8 @@ ONLY ?= ./...
 # Omits the tests that call testmark.Long. LVS_ALL_CASES=1 includes them, and those that call testmark.Full.
 SHORT = $(if $(LVS_ALL_CASES),,-short)
 
-# With all cases, servicetest alone takes over 40 minutes.
-SUITE_TIMEOUT = $(if $(LVS_ALL_CASES),70m,40m)
+# With all cases, servicetest alone takes over an hour.
+SUITE_TIMEOUT = $(if $(LVS_ALL_CASES),100m,40m)
 
 COMMA := ,
 

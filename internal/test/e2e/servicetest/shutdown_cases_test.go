@@ -114,7 +114,7 @@ var shutdownCases = []shutdownCase{
 		command: scripts{"d1": "reboot", "d2": awaitVIP + "reboot"}, takes: beforeDeadline, outcome: newOnesWork, prints: "waits for this host",
 	},
 	{
-		name: "reboot both with the backup first", bootsAgain: true,
+		name: "reboot both with the backup first", bootsAgain: true, before: scripts{"d2": slowBoot},
 		command: scripts{"d1": "sleep 0.5; reboot", "d2": "reboot"}, takes: beforeDeadline, prints: "serving the VIPs until",
 	},
 	{
@@ -163,3 +163,7 @@ var shutdownCases = []shutdownCase{
 	{name: "reboot with a socket-activated proxy", setup: activateBySocket, command: rebootD1, takes: untilClosed},
 	{name: "reboot with a proxy in a drop-in", setup: renameProxy + "\n" + orderByDropIn, command: rebootD1, takes: untilClosed},
 }
+
+// slowBoot delays the agent's next start. A container can otherwise be back before its partner has begun to shut down.
+const slowBoot = `mkdir -p /etc/systemd/system/lvs-agent.service.d
+	printf '[Service]\nExecStartPre=sleep 3\n' >/etc/systemd/system/lvs-agent.service.d/slow.conf`
