@@ -119,6 +119,11 @@ func (s *deployment) terraform(t *testing.T, arguments ...string) {
 func (s *deployment) wantHealthy(t *testing.T) {
 	t.Helper()
 	for _, d := range s.Directors {
+		// The backup can win the first election, and then takes seconds to hand over. Users wait for that too.
+		if err := lab.Await(t.Context(), func() error { return d.CheckStatus(t.Context()) }); err != nil {
+			t.Error(err)
+		}
+
 		file := filepath.Join(s.Agent.Dir, d.Host.Name(), "agent.hcl")
 		if output, err := d.Host.Output(t.Context(), s.Agent.Binary, "doctor", "--config", file); err != nil {
 			t.Errorf("%v\n%s", err, output)
