@@ -64,8 +64,8 @@ func credentialsIn(value string) []string {
 
 // isAddress reports whether a word is an IP address. That is no credential, and an error is of little use without it.
 func isAddress(word string) bool {
-	_, err := netip.ParseAddr(word)
-	return err == nil
+	address, err := netip.ParseAddr(word)
+	return err == nil && address.Zone() == "" // a zone can be any text
 }
 
 func separatesWords(r rune) bool {

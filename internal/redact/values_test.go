@@ -26,6 +26,7 @@ func TestSensitive_HidesCredentialsAndKeepsOrdinaryText(t *testing.T) {
 		{command("redis://user:Hunter22@db/0"), "Hunter22 is wrong", "(hidden) is wrong"},
 		{command("is-active", "web"), "web is inactive", "web is inactive"},
 		{command("192.0.2.100", "443"), "nothing listens on 192.0.2.100:443", "nothing listens on 192.0.2.100:443"},
+		{command("::%Hunter22"), "::%Hunter22 is wrong", "(hidden) is wrong"},
 		{command("2001:db8::100"), "2001:db8::100 is down", "2001:db8::100 is down"},
 		{command("redis://user:Hunter22@192.0.2.21/0"), "192.0.2.21 rejects Hunter22", "192.0.2.21 rejects (hidden)"},
 		{inline, "+ KEY=letmein", "+ KEY=(hidden)"},
