@@ -51,12 +51,14 @@ func run(ctx context.Context) (status int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if i := slices.Index(wanted, inGuest); i >= 0 && !lab.IsGuest() {
+	if slices.Contains(wanted, inGuest) && !lab.IsGuest() {
 		if err := lab.FindStockKernel(); err != nil {
 			return 0, err
 		}
 		status, err = lab.Guest{Stock: true}.Run(ctx, os.Stdout, slices.Concat([]string{self}, os.Args[1:], []string{"-parts", inGuest})...)
-		wanted = slices.Delete(wanted, i, i+1)
+
+		// The part changes the initial network namespace, so it must not run on the host, even if it is named twice.
+		wanted = slices.DeleteFunc(wanted, func(part string) bool { return part == inGuest })
 	}
 	here, failure := parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
 		return measure(ctx, r, setup{agent: program, self: self}, part, *runs)
