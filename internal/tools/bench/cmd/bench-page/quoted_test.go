@@ -29,8 +29,8 @@ func TestEveryResultIsQuotedByAPage(t *testing.T) {
 	}
 
 	committed := partsIn(t, filepath.Join(root, bench.PublishedDir))
-	if diff := cmp.Diff(quoted, distinct(slices.Concat(committed, awaited))); diff != "" {
-		t.Errorf("result files (-quoted by the README or a guide +committed or awaited):\n%s", diff)
+	if diff := cmp.Diff(quoted, committed); diff != "" {
+		t.Errorf("result files (-quoted by the README or a guide +committed):\n%s", diff)
 	}
 }
 

@@ -86,7 +86,7 @@ func (r *results) execute(out io.Writer, d document, saveImage func(name, svg st
 		"keepalivedWins": r.keepalivedWins, "environment": r.environment, "hardware": r.hardware,
 		"ratioMatrix": r.ratioMatrix, "ratioRange": ratioRange, "multiple": multiple, "metric": withMetric, "won": r.won,
 		"measuredOn": measuredOn, "costRatio": costRatio,
-		"due": r.isDue, "scenarios": r.scenarios, "confirmed": confirmed, "tally": tally,
+		"scenarios": r.scenarios, "confirmed": confirmed, "tally": tally,
 		"withheld":      r.withheldTable,
 		"runs":          func() int { return bench.Runs },
 		"margin":        func() string { return bench.Percent.Format(100 * margin) },

@@ -39,10 +39,7 @@ func pagesWith(t *testing.T, runs []bench.Report) (readme, guide, details string
 	if err != nil {
 		t.Fatal(err)
 	}
-	delete(r.reports, balancerPart)
-	if len(runs) > 0 {
-		r.reports[balancerPart] = resultsOf(t, runs...).reports[balancerPart]
-	}
+	r.reports[balancerPart] = resultsOf(t, runs...).reports[balancerPart]
 
 	out := publishedPaths(root)
 	files, err := render(r, out)
@@ -50,14 +47,6 @@ func pagesWith(t *testing.T, runs []bench.Report) (readme, guide, details string
 		t.Fatal(err)
 	}
 	return files[out.readme], files[out.page], files[out.details]
-}
-
-func TestLoadBalancingIsOmittedWithoutAReport(t *testing.T) {
-	t.Parallel()
-	readme, guide, details := pagesWith(t, nil)
-	if strings.Contains(readme, "#load-balancing") || strings.Contains(guide+details, "## Load balancing") {
-		t.Error("a page has a section or a headline on load balancing")
-	}
 }
 
 func TestLoadBalancingHasNoFiguresBeforeEnoughRuns(t *testing.T) {
