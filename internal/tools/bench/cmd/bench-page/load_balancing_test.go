@@ -73,7 +73,7 @@ func TestLoadBalancingShowsEveryOutcome(t *testing.T) {
 | crash | broken connections | 5 | **0** |
 | configuration | lines | **40** | 60 |
 `},
-		{guide, "No reliable comparison: reboot (failed requests).\n\n## "},
+		{guide, "No reliable comparison: reboot (failed requests).\n\n"},
 		{guide, "#load-balancing) (`balancer-failures`) | broken connections | 1 | 0 | 0 |"},
 		{details, "| reboot | keepalived | keepalived failed the control (failed requests before the fault: 3) |"},
 		{details, "`make bench-balancer BENCH='-parts failures'`"},
