@@ -153,7 +153,7 @@ func (k *kernel) editClients(f family, d difference) error {
 // probeClients reports whether the kernel accepts some objects. Their table exists only within its transaction.
 func (k *kernel) probeClients(f family, o objects) error {
 	return k.do(func(c *nftables.Conn) error {
-		if _, err := c.ListTablesOfFamily(f.table); err != nil { // fails immediately where a transaction would time out
+		if _, err := c.ListTablesOfFamily(f.table); err != nil { // a kernel without nftables fails here
 			return err
 		}
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
-	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/userdata"
@@ -17,8 +16,6 @@ import (
 const TableName = "lvs-services"
 
 const (
-	// exchangeTimeout limits the wait for acknowledgments, which a kernel without nftables does not send.
-	exchangeTimeout = 10 * time.Second
 	// socketBuffer has room for a table of 100,000 elements, which is one transaction.
 	socketBuffer = 16 << 20
 	// elementsPerMessage keeps a message below the 64 KB of a netlink attribute.
@@ -30,7 +27,6 @@ type kernel struct {
 	// namespace is a descriptor of the network namespace, or 0 for that of the process.
 	namespace int
 	conn      *nftables.Conn
-	socket    *netlink.Conn
 	// port identifies our own changes in notifications.
 	port atomic.Uint32
 }
@@ -44,25 +40,22 @@ func (k *kernel) do(exchange func(*nftables.Conn) error) (err error) {
 		}
 	}
 
-	if err = k.socket.SetDeadline(time.Now().Add(exchangeTimeout)); err == nil {
-		err = exchange(k.conn)
-	}
-	if err != nil {
+	if err = exchange(k.conn); err != nil {
 		k.close()
 	}
-	return firstOf(err)
+	return errnoOf(err)
 }
 
-// firstOf drops the follow-up errors of a failed transaction, of which there is one for each message.
-func firstOf(err error) error {
+// errnoOf omits the library's internals from an error of the kernel.
+func errnoOf(err error) error {
 	if errno, ok := errors.AsType[unix.Errno](err); ok {
 		return errno
 	}
 	return err
 }
 
+// prepare sets no deadline. The library reads only replies that are already queued, and would retry an expired read forever.
 func (k *kernel) prepare(socket *netlink.Conn) error {
-	k.socket = socket
 	_, _ = socket.SetWriteBuffer(socketBuffer), socket.SetReadBuffer(socketBuffer) // the defaults suit small tables
 
 	raw, err := socket.SyscallConn()
@@ -227,7 +220,7 @@ func queue(f family, elements []element, operation func(*nftables.Set, []nftable
 // probe reports whether the kernel can have a list. The table exists only within its transaction and has no rules.
 func (k *kernel) probe(f family, l list) error {
 	return k.do(func(c *nftables.Conn) error {
-		if _, err := c.ListTablesOfFamily(f.table); err != nil { // fails immediately where a transaction would time out
+		if _, err := c.ListTablesOfFamily(f.table); err != nil { // a kernel without nftables fails here
 			return err
 		}
 

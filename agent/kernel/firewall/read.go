@@ -12,7 +12,6 @@ import (
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
-	"golang.org/x/sys/unix"
 )
 
 // Runner runs a system program and returns its standard output.
@@ -131,10 +130,9 @@ func withoutDormant(tables []*table) ([]*table, error) {
 		return nil, fmt.Errorf("list nftables tables: %w", err)
 	}
 
-	const dormant = unix.NFT_TABLE_F_DORMANT | unix.NFT_TABLE_F_DORMANT<<24 // the library does not convert the byte order
 	return slices.DeleteFunc(tables, func(t *table) bool {
 		return slices.ContainsFunc(listed, func(l *nftables.Table) bool {
-			return l.Flags&dormant != 0 && l.Name == t.name && familyNames[l.Family] == t.family
+			return l.Flags&nftables.TableFlagDormant != 0 && l.Name == t.name && familyNames[l.Family] == t.family
 		})
 	}), nil
 }

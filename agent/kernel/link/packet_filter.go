@@ -2,7 +2,6 @@ package link
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -73,10 +72,6 @@ func (f *packetFilter) write(addresses []netip.Addr, openings []opening) error {
 	}
 	if err == nil {
 		err = f.replaceTable(addresses, filterChains(openings), exists)
-	}
-	// After the first error, every other rule of the transaction has one too.
-	if first, ok := errors.AsType[*netlink.OpError](err); ok {
-		err = first
 	}
 	if err != nil {
 		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", kmod.Explain(err, "nf_tables"))
