@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/overview"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -32,7 +33,7 @@ func statusCommand() *cobra.Command {
 			"With several endpoints, the directors are shown side by side.\n\n" + tokenHelp,
 		RunE: func(cmd *cobra.Command, endpoints []string) error {
 			cmd.SetContext(client.OmitTraffic(cmd.Context(), !asJSON)) // the tables do not show it
-			report := func(on view.Screen) (wrong bool, err error) { return reportOne(cmd.Context(), on, to, asJSON) }
+			report := func(on view.Screen) (assessment, error) { return reportOne(cmd.Context(), on, to, asJSON) }
 
 			switch {
 			case wait < 0:
@@ -43,7 +44,7 @@ func statusCommand() *cobra.Command {
 				to.endpoint = endpoints[0]
 			}
 			if whole || len(endpoints) > 1 || len(instances) > 0 {
-				report = func(on view.Screen) (bool, error) {
+				report = func(on view.Screen) (assessment, error) {
 					return reportCluster(cmd.Context(), on, to, endpoints, instances, asJSON)
 				}
 			}
@@ -58,8 +59,8 @@ func statusCommand() *cobra.Command {
 
 			on := view.ScreenOf(cmd.OutOrStdout())
 			on.Sudo = usesSudo()
-			wrong, err := reportWhenWell(cmd.Context(), on, wait, report)
-			if err == nil && wrong && check {
+			found, err := reportWhenSettled(cmd.Context(), on, wait, report)
+			if err == nil && found.hasProblem && check {
 				return exitUnhealthy
 			}
 			return asStatus(err, to.file)
@@ -72,7 +73,7 @@ func statusCommand() *cobra.Command {
 	cmd.Flags().BoolVar(&watching, "watch", false, "refresh every second until interrupted")
 	cmd.Flags().BoolVar(&whole, "cluster", false, "show all known directors side by side")
 	cmd.Flags().StringSliceVar(&instances, "instance", nil, "show the cluster with the checks and moves of the VRRP instance `NAME`; can be repeated")
-	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long until there is no problem, for example during an election")
+	cmd.Flags().DurationVar(&wait, "wait", 0, "wait up to this long until there is no problem, and no VIP is about to move")
 
 	cmd.MarkFlagsMutuallyExclusive("instance", "json")
 	cmd.MarkFlagsMutuallyExclusive("watch", "wait")
@@ -84,32 +85,39 @@ func statusCommand() *cobra.Command {
 // waitInterval is the time between two queries of status --wait.
 const waitInterval = 500 * time.Millisecond
 
-// reportWhenWell repeats a report until it has no problem or the time is up, and prints only the last one.
-func reportWhenWell(ctx context.Context, on view.Screen, wait time.Duration, report func(view.Screen) (bool, error)) (wrong bool, err error) {
+// assessment is what a report has found.
+type assessment struct {
+	hasProblem bool
+	// expectsMove is no problem. Any director may win a first election, and the preferred one then preempts it.
+	expectsMove bool
+}
+
+// reportWhenSettled repeats a report until there is nothing to wait for or the time is up, and prints only the last one.
+func reportWhenSettled(ctx context.Context, on view.Screen, wait time.Duration, report func(view.Screen) (assessment, error)) (assessment, error) {
 	out, deadline := on.Writer, time.Now().Add(wait)
 	for {
 		var text bytes.Buffer
 		on.Writer = &text
-		wrong, err = report(on)
+		found, err := report(on)
 
 		left := time.Until(deadline)
-		final := err == nil && !wrong
-		if final || left <= 0 || !goroutine.Sleep(ctx, min(left, waitInterval)) {
+		isSettled := err == nil && !found.hasProblem && !found.expectsMove
+		if isSettled || left <= 0 || !goroutine.Sleep(ctx, min(left, waitInterval)) {
 			_, errWrite := text.WriteTo(out)
-			return wrong, cmp.Or(err, errWrite)
+			return found, cmp.Or(err, errWrite)
 		}
 	}
 }
 
-// reportOne prints the status of a director, and reports whether something is wrong with it.
-func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) (wrong bool, err error) {
+// reportOne prints and assesses the status of a director.
+func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) (assessment, error) {
 	director, err := to.open()
 	if err != nil {
-		return false, err
+		return assessment{}, err
 	}
 	status, err := director.Status(ctx)
 	if err != nil {
-		return false, err
+		return assessment{}, err
 	}
 
 	// The text names the holders, and an empty director is a problem only if its partners are empty too.
@@ -118,7 +126,7 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 
 	// A degraded agent may have no verdict, and its status is still worth printing.
 	if err != nil && status.Degraded == "" {
-		return false, err
+		return assessment{}, err
 	}
 
 	// An election may have ended between the two requests, and the tables must agree with the verdict.
@@ -128,12 +136,13 @@ func reportOne(ctx context.Context, on view.Screen, to connection, asJSON bool) 
 	}
 
 	directors := append([]spec.ClusterDirector{{Name: status.Name, Status: status}}, partners...)
-	wrong = !overview.ProblemsOf(spec.Cluster{Directors: directors, Serving: verdict}).SeenFrom(status.Name).IsWell()
+	problems := overview.ProblemsOf(spec.Cluster{Directors: directors, Serving: verdict}).SeenFrom(status.Name)
+	found := assessment{hasProblem: !problems.IsWell(), expectsMove: rules.ExpectsMove(verdict)}
 	if asJSON {
-		return wrong, view.PrintJSONLines(on, []*spec.Status{status})
+		return found, view.PrintJSONLines(on, []*spec.Status{status})
 	}
 	view.PrintStatus(on, *status, verdict, time.Now(), partners...)
-	return wrong, nil
+	return found, nil
 }
 
 // readVerdict returns a director's verdict on the cluster, and if needed the directors that were judged, of which the queried
@@ -149,17 +158,17 @@ func readVerdict(ctx context.Context, director *client.Client, needsPartners boo
 	return verdict, nil, err
 }
 
-// reportCluster prints several directors side by side, and reports whether something is wrong.
-func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints, instances []string, asJSON bool) (wrong bool, err error) {
+// reportCluster prints several directors side by side, and assesses them.
+func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints, instances []string, asJSON bool) (assessment, error) {
 	cluster, err := readCluster(ctx, to, endpoints)
 	if err != nil {
-		return false, err
+		return assessment{}, err
 	}
 
 	known := spec.NamesIn(*cluster, func(s *spec.Status) map[string]spec.VRRPInstanceStatus { return s.VRRPInstances })
 	for _, name := range instances {
 		if !slices.Contains(known, name) {
-			return false, fmt.Errorf("no reachable director has the VRRP instance %q: lvs-agent status --cluster lists them", name)
+			return assessment{}, fmt.Errorf("no reachable director has the VRRP instance %q: lvs-agent status --cluster lists them", name)
 		}
 	}
 
@@ -168,7 +177,7 @@ func reportCluster(ctx context.Context, on view.Screen, to connection, endpoints
 	} else {
 		view.PrintCluster(on, *cluster, instances...)
 	}
-	return !overview.ProblemsOf(*cluster).IsWell(), err
+	return assessment{hasProblem: !overview.ProblemsOf(*cluster).IsWell(), expectsMove: rules.ExpectsMove(cluster.Serving)}, err
 }
 
 // readCluster reads each of several endpoints, or else has one director read its partners. It fails if none responds.

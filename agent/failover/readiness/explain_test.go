@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
@@ -50,6 +51,44 @@ func TestExplanations(t *testing.T) {
 		hasCommand := len(got) == 0 || strings.HasSuffix(got[0].Fix, c.command)
 		if strings.Join(names, " ") != c.rules || !hasCommand {
 			t.Errorf("%s: %+v, want %q with %q", name, got, c.rules, c.command)
+		}
+	}
+}
+
+func TestMoveIsExpectedOnlyWhileThePreferredDirectorGetsReady(t *testing.T) {
+	t.Parallel()
+	waits := func(to spec.BackupWait, rule spec.Rule) func(*instanceObject) {
+		return func(v *instanceObject) { v.Status.Wait, v.Status.Reason, v.Status.Ruling.Rule = to, "waiting", rule }
+	}
+
+	for name, c := range map[string]struct {
+		backup   string
+		priority int
+		edit     func(*instanceObject)
+		want     bool
+	}{
+		"about to preempt":    {"", 150, nil, true},
+		"startup hold":        {"", 150, waits(spec.WaitsToTakeOver, ""), true},
+		"first checks":        {"", 150, waits(spec.WaitsToPreempt, spec.RuleStarting), true},
+		"copying connections": {"", 150, waits(spec.WaitsToPreempt, spec.RuleUnsynced), true},
+
+		"lower priority": {"", 90, nil, false},
+		"equal priority": {"", 100, nil, false},
+		"failover":       {"away", 150, nil, false},
+		"damped":         {"", 150, waits(spec.WaitsToPreempt, spec.RuleDamped), false},
+		"weight":         {"", 150, func(v *instanceObject) { v.Status.EffectivePriority = 90 }, false},
+		"no preemption":  {"", 150, func(v *instanceObject) { v.Spec.Preempt = false }, false},
+		"preempt_delay":  {"", 150, func(v *instanceObject) { v.Spec.PreemptDelay = spec.Duration(time.Hour) }, false},
+		"fault":          {"", 150, func(v *instanceObject) { v.Status.State = spec.InstanceFault }, false},
+	} {
+		cluster := clusterOf([]int{100, c.priority}, nil, profile{c.backup})
+		if c.edit != nil {
+			editInstance(cluster["d2"], c.edit)
+		}
+
+		report := &spec.Serving{Explanations: rules.Explain(cluster)}
+		if got := rules.ExpectsMove(report); got != c.want {
+			t.Errorf("%s: got %t for %+v", name, got, report.Explanations)
 		}
 	}
 }

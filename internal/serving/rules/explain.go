@@ -37,6 +37,31 @@ func Explain(cluster serving.Cluster) map[string][]spec.Explanation {
 	return explain(cluster, cluster.Unreachable())
 }
 
+// ExpectsMove reports whether a director is only getting ready to take over some VIPs. A delay that is configured, or that a
+// failure has earned, does not count, because it can be long.
+func ExpectsMove(report *spec.Serving) bool {
+	if report == nil {
+		return false
+	}
+
+	isGettingReady := func(e spec.Explanation) bool {
+		switch e.Rule {
+		case spec.RuleStarting, spec.RuleUnsynced:
+			return true
+		case spec.RuleHeld, spec.RulePriority:
+			return e.Fix == "" // their lasting cases need an operator
+		default:
+			return false
+		}
+	}
+	for _, all := range report.Explanations {
+		if slices.ContainsFunc(all, isGettingReady) {
+			return true
+		}
+	}
+	return false
+}
+
 func explain(cluster serving.Cluster, unreachable []string) map[string][]spec.Explanation {
 	e := explainer{cluster: cluster, shortfalls: sync.OnceValue(cluster.Shortfalls), all: map[string][]spec.Explanation{}}
 
