@@ -13,11 +13,14 @@ import (
 
 // event is a line of `go test -json` output.
 type event struct {
-	Action, Package, Test, Output, Key, Value string
+	Action, Package, Test, Output, OutputType, Key, Value string
 }
 
 // unknownCause is the reason for a test binary that failed without a failed test or a panic.
 const unknownCause = "build error, crash, timeout or failure outside a test"
+
+// dataRace is the reason for every test that was running when the race detector reported.
+const dataRace = "data race"
 
 // readEvents returns the result of each test in a file of events, and one for each test binary that failed as a whole.
 func readEvents(file string) (report, error) {
@@ -27,7 +30,7 @@ func readEvents(file string) (report, error) {
 	}
 	var results []result
 	index := map[testID]int{}
-	output := map[testID][]string{}
+	events := map[testID][]event{}
 	var racing []testID
 	completed := map[string]bool{} // packages that ran all their tests before they failed
 	packageOutput := map[string][]string{}
@@ -38,7 +41,7 @@ func readEvents(file string) (report, error) {
 			return report{}, fmt.Errorf("read %s: %w", file, err)
 		}
 		id := testID{e.Package, e.Test}
-		output[id] = append(output[id], e.Output)
+		events[id] = append(events[id], e)
 		packageOutput[e.Package] = append(packageOutput[e.Package], e.Output)
 		if e.Action != "output" && e.Action != "attr" {
 			lastAction[id] = e.Action
@@ -73,14 +76,22 @@ func readEvents(file string) (report, error) {
 	}
 	for i, test := range results {
 		if test.Status == failed && test.Crash == "" {
-			results[i].FirstFailure = failureExcerpt(strings.Join(output[test.ID], ""))
+			results[i].FirstFailure = failureExcerpt(events[test.ID])
 		}
 	}
 	r := report{Results: results}
 	if len(racing) > 0 {
-		r.FirstRace = fmt.Sprintf("%s\n%s", racing[0], raceExcerpt(strings.Join(output[racing[0]], "")))
+		r.FirstRace = fmt.Sprintf("%s\n%s", racing[0], raceExcerpt(outputOf(events[racing[0]])))
 	}
 	return r, nil
+}
+
+func outputOf(events []event) string {
+	var output strings.Builder
+	for _, e := range events {
+		output.WriteString(e.Output)
+	}
+	return output.String()
 }
 
 // markInterrupted excuses the tests that had no result when their binary ended. If no panic explains the end, those that were
@@ -113,6 +124,6 @@ func (r *result) record(e event) {
 	case e.Key == testmark.UnavailableKey:
 		r.Status, r.Reason = unavailable, "requires "+e.Value
 	case strings.Contains(e.Output, raceHeading), strings.Contains(e.Output, "race detected during"):
-		r.Reason = "data race"
+		r.Reason = dataRace
 	}
 }

@@ -11,7 +11,7 @@ const raceHeading = "WARNING: DATA RACE"
 
 // These limits keep the summary short enough for a CI system that shows only the end of a log.
 const (
-	maxMessages     = 6
+	maxErrors       = 2
 	maxMessageLines = 4
 	maxStackLines   = 13
 	maxCrashLines   = 24
@@ -19,29 +19,31 @@ const (
 )
 
 var (
-	framing      = regexp.MustCompile(`^\s*(=== [A-Z]+ |--- [A-Z]+: |$)`)
-	messageStart = regexp.MustCompile(`^\s+\w+\.go:\d+: |^panic: |^fatal error: `)
-	crashStart   = regexp.MustCompile(`(?m)^(panic: |fatal error: |SIG[A-Z]+: )`)
+	framing    = regexp.MustCompile(`^\s*(=== [A-Z]+ |--- [A-Z]+: |$)`)
+	crashStart = regexp.MustCompile(`(?m)^(panic: |fatal error: |SIG[A-Z]+: )`)
 )
 
-// failureExcerpt returns the start of a test's first and last messages. The output of `go test` does not distinguish errors
-// from logs, but an error is usually first, or followed only by the logs that the cleanup prints.
-func failureExcerpt(output string) string {
-	var messages [][]string
-	for line := range strings.SplitSeq(output, "\n") {
+// failureExcerpt returns the start of a test's first errors. If it reported none, as after os.Exit, its last lines are the only clue.
+func failureExcerpt(events []event) string {
+	var reported [][]string
+	var logged []string
+	for _, e := range events {
+		line := strings.TrimSuffix(e.Output, "\n")
 		switch {
-		case framing.MatchString(line):
-		case len(messages) == 0 || messageStart.MatchString(line):
-			messages = append(messages, []string{line})
-		default:
-			messages[len(messages)-1] = append(messages[len(messages)-1], line)
+		case e.OutputType == "error":
+			reported = append(reported, []string{line})
+		case e.OutputType == "error-continue" && len(reported) > 0:
+			reported[len(reported)-1] = append(reported[len(reported)-1], line)
+		case e.OutputType == "" && line != "":
+			logged = append(logged, line)
 		}
 	}
-	if excess := len(messages) - maxMessages; excess > 0 {
-		messages = slices.Replace(messages, 1, 1+excess, []string{"    ..."})
+	if len(reported) == 0 {
+		return head(logged[max(0, len(logged)-maxMessageLines):], maxMessageLines)
 	}
+
 	var excerpt strings.Builder
-	for _, lines := range messages {
+	for _, lines := range reported[:min(maxErrors, len(reported))] {
 		excerpt.WriteString(head(lines, maxMessageLines))
 	}
 	return excerpt.String()

@@ -203,6 +203,19 @@ func TestSummaryEndsWithTheFirstDataRace(t *testing.T) {
 	s.command(false, "TestFault\n  | Write at 0x1\n  | Previous read at 0x1\n7 tests", "summary", "race")
 }
 
+func TestSummaryEndsWithTheErrorsOfOtherFailuresAfterADataRace(t *testing.T) {
+	s := newSample(t, "among logs")
+	s.run(false, "", "-name=lab", "--")
+	t.Setenv("SAMPLE_FAULT", "race")
+	if err := os.Remove(filepath.Join(s.dir, "trace")); err != nil {
+		t.Fatal(err)
+	}
+	s.run(false, "", "-name=race", "--")
+
+	s.command(false, "Previous read at 0x1\nFAILED in lab: "+samplePackage+" TestFault\n  |     sample_test.go:", "summary", "lab", "race")
+	s.command(false, ": broken\n  |         badly\n7 tests", "summary", "lab", "race")
+}
+
 func TestSummaryShowsAPanicInsteadOfTheTestsThatItInterrupted(t *testing.T) {
 	s := newSample(t, "background panic")
 	s.run(false, "unit: 1 failed", "-name=unit", "--")

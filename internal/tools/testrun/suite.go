@@ -50,6 +50,7 @@ func (s suite) run() error {
 		return err
 	}
 	printUnavailable(s.output, r)
+	printRaces(s.output, s.name, r)
 	printExceptions(s.output, s.name, r)
 	printCrashes(s.output, r)
 	if n := len(r.with(failed)); n > 0 {

@@ -29,7 +29,7 @@ func (r requirements) include(test result) bool {
 func summarize(w io.Writer, dir string, suites []string, required requirements) error {
 	var errs []error
 	var all report
-	var exceptions strings.Builder
+	var races, exceptions strings.Builder
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "\nsuite\tpassed\tflaky\tfailed\tunavailable\tomitted as long\tas repeats\ttime")
 	for _, name := range suites {
@@ -40,6 +40,7 @@ func summarize(w io.Writer, dir string, suites []string, required requirements) 
 		}
 		fmt.Fprintf(table, "%s\t%d\t%d\t%d\t%d\t%d\t%d\t%s\n", name, len(r.with(passed)), len(r.with(flaky)),
 			len(r.with(failed)), len(r.with(unavailable)), len(r.with(omitted)), len(r.with(repeat)), r.Elapsed.Round(time.Second))
+		printRaces(&races, name, r)
 		printExceptions(&exceptions, name, r)
 		all.FirstRace = cmp.Or(all.FirstRace, r.FirstRace)
 		all.Results = append(all.Results, r.Results...)
@@ -47,13 +48,15 @@ func summarize(w io.Writer, dir string, suites []string, required requirements) 
 	errs = append(errs, table.Flush())
 
 	if all.FirstRace != "" {
-		fmt.Fprintf(&exceptions, "First data race, in %s", all.FirstRace)
+		fmt.Fprintf(&races, "First data race, in %s", all.FirstRace)
 	}
 	printCrashes(&exceptions, all)
 	total := distinct(all)
 	printUnavailable(w, total)
-	fmt.Fprintf(w, "%s%d tests and subtests: %d passed, %d flaky, %d failed, %d unavailable, %d left to `make test-long`, %d to `make test-all`\n",
-		&exceptions, len(total.Results), len(total.with(passed)), len(total.with(flaky)), len(total.with(failed)),
+	// A race's report is long, and would push the other failures out of the end of a log.
+	fmt.Fprint(w, races.String(), exceptions.String())
+	fmt.Fprintf(w, "%d tests and subtests: %d passed, %d flaky, %d failed, %d unavailable, %d left to `make test-long`, %d to `make test-all`\n",
+		len(total.Results), len(total.with(passed)), len(total.with(flaky)), len(total.with(failed)),
 		len(total.with(unavailable)), len(total.with(omitted)), len(total.with(repeat)))
 	if n := len(total.with(failed)); n > 0 {
 		errs = append(errs, fmt.Errorf("%d failed", n))
@@ -114,13 +117,25 @@ func printCrashes(w io.Writer, r report) {
 // maxExcerpts is how many failed tests of a suite are listed with their output.
 const maxExcerpts = 3
 
-// printExceptions names the tests that need attention. Each flaky one is listed with its first failure.
+// printRaces names the tests that were running during a data race.
+func printRaces(w io.Writer, suite string, r report) {
+	for _, test := range r.Results {
+		if test.Reason == dataRace {
+			printResult(w, suite, test)
+		}
+	}
+}
+
+// printExceptions names the other tests that need attention. Each flaky one is listed with its first failure.
 func printExceptions(w io.Writer, suite string, r report) {
 	excerpts := 0
 	for _, test := range r.Results {
+		if test.Reason == dataRace {
+			continue
+		}
+
 		if test.Status == failed || test.Status == flaky {
-			line := fmt.Sprintf("%s in %s: %s: %s", strings.ToUpper(string(test.Status)), suite, test.ID, test.Reason)
-			fmt.Fprintln(w, strings.TrimSuffix(line, ": "))
+			printResult(w, suite, test)
 		}
 		switch {
 		case test.Status == flaky:
@@ -130,4 +145,9 @@ func printExceptions(w io.Writer, suite string, r report) {
 			fmt.Fprint(w, test.FirstFailure)
 		}
 	}
+}
+
+func printResult(w io.Writer, suite string, test result) {
+	line := fmt.Sprintf("%s in %s: %s: %s", strings.ToUpper(string(test.Status)), suite, test.ID, test.Reason)
+	fmt.Fprintln(w, strings.TrimSuffix(line, ": "))
 }

@@ -46,6 +46,10 @@ func TestFault(t *testing.T) {
 	switch os.Getenv("SAMPLE_FAULT") {
 	case "once", "always":
 		t.Error("broken")
+	case "among logs":
+		t.Log("before")
+		t.Error("broken\nbadly")
+		t.Log("after")
 	case "panic":
 		panic("broken")
 	case "background panic":
