@@ -3,7 +3,10 @@ package main
 import (
 	"fmt"
 	"io/fs"
+	"net/http"
+	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,5 +34,34 @@ func TestStatusWaitsUntilTheClusterHasSettled(t *testing.T) {
 				t.Errorf("--wait %s: got %q, want %q", wait, got, want)
 			}
 		})
+	}
+}
+
+func TestStatusWaitsForAnExpectedMove(t *testing.T) {
+	t.Parallel()
+	const (
+		status  = `{"name":"d1","version":"1","ipvs":{"available":true},"vrrp_instances":{"web":{"state":"active"}}}`
+		pending = `{"explanations":{"web":[{"holder":"d1","candidate":"d2","rule":"priority","detail":"it is about to preempt"}]}}`
+	)
+
+	for _, flag := range []string{"--cluster=false", "--cluster"} {
+		var queries atomic.Int32
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/v1/cluster" {
+				fmt.Fprint(w, status)
+				return
+			}
+
+			verdict := "{}"
+			if queries.Add(1) == 1 {
+				verdict = pending
+			}
+			fmt.Fprintf(w, `{"serving":%s,"directors":[{"name":"d1","status":%s}]}`, verdict, status)
+		}))
+		defer server.Close()
+
+		if output, err := command(t, "status", "--check", "--wait", "1m", flag, server.URL); err != nil || queries.Load() != 2 {
+			t.Errorf("%s: %d queries, want 2: %v\n%s", flag, queries.Load(), err, output)
+		}
 	}
 }
