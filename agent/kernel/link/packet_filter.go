@@ -66,12 +66,12 @@ func (k *Kernel) AdmitServices(d spec.Desired) error {
 
 // write makes the table match. The caller holds mu.
 func (f *packetFilter) write(addresses []netip.Addr, openings []opening) error {
-	exists, err := f.hasTable()
+	existing, err := f.findTable()
 	if err != nil && len(addresses) == 0 {
 		return nil // a kernel without nftables drops nothing
 	}
 	if err == nil {
-		err = f.replaceTable(addresses, filterChains(openings), exists)
+		err = f.replaceTable(addresses, filterChains(openings), existing)
 	}
 	if err != nil {
 		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", kmod.Explain(err, "nf_tables"))
@@ -82,17 +82,20 @@ func (f *packetFilter) write(addresses []netip.Addr, openings []opening) error {
 	return nil
 }
 
-// hasTable reports whether our table exists.
-func (f *packetFilter) hasTable() (exists bool, err error) {
+// findTable returns our table, or nil.
+func (f *packetFilter) findTable() (_ *nftables.Table, err error) {
 	if f.conn == nil {
 		f.conn, err = nftables.New(nftables.AsLasting(), nftables.WithSockOptions(enlargeBuffers))
 		if err != nil {
-			return false, err
+			return nil, err
 		}
 	}
 
 	tables, err := f.conn.ListTablesOfFamily(nftables.TableFamilyINet)
-	return slices.ContainsFunc(tables, func(t *nftables.Table) bool { return t.Name == filterTable }), err
+	if i := slices.IndexFunc(tables, func(t *nftables.Table) bool { return t.Name == filterTable }); i >= 0 {
+		return tables[i], nil
+	}
+	return nil, err
 }
 
 func enlargeBuffers(socket *netlink.Conn) error {
@@ -101,10 +104,11 @@ func enlargeBuffers(socket *netlink.Conn) error {
 }
 
 // replaceTable creates the table for these addresses. If the table exists and differs, it is deleted first.
-func (f *packetFilter) replaceTable(addresses []netip.Addr, chains []filterChain, exists bool) error {
+func (f *packetFilter) replaceTable(addresses []netip.Addr, chains []filterChain, existing *nftables.Table) error {
 	table := &nftables.Table{Name: filterTable, Family: nftables.TableFamilyINet}
-	if exists {
-		if len(addresses) > 0 && f.hasRules(table, chains) && slices.Equal(f.droppedAddresses(table), addresses) {
+	if existing != nil {
+		isDormant := existing.Flags&nftables.TableFlagDormant != 0
+		if len(addresses) > 0 && !isDormant && f.hasRules(table, chains) && slices.Equal(f.droppedAddresses(table), addresses) {
 			return nil
 		}
 		f.conn.DelTable(table)

@@ -1,6 +1,7 @@
 package wiretest
 
 import (
+	"errors"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -56,6 +57,29 @@ func TestKernel_RemovesTheFilterTableAfterAnExternalChange(t *testing.T) {
 	drop()
 	if n := inTable(t, h, func(*nftables.Conn, *nftables.Chain) {}); n != 0 {
 		t.Errorf("%d chains are left", n)
+	}
+}
+
+func TestKernel_WakesADormantFilterTable(t *testing.T) {
+	t.Parallel()
+	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
+	k := open(t, h, &link.MemoryLedger{})
+	drop := func() error { return k.DropPacketsTo([]netip.Addr{netip.MustParseAddr("192.0.2.100")}) }
+	suspend := func() error {
+		_, err := h.Output(t.Context(), "nft", "add table inet lvs-agent { flags dormant; }")
+		return err
+	}
+	if err := errors.Join(h.Do(drop), suspend(), h.Do(drop)); err != nil {
+		t.Fatal(err)
+	}
+
+	chains := inTable(t, h, func(c *nftables.Conn, chain *nftables.Chain) {
+		if table, err := c.ListTableOfFamily(chain.Table.Name, nftables.TableFamilyINet); err != nil || table.Flags != 0 {
+			t.Errorf("the table is %+v: %v", table, err)
+		}
+	})
+	if chains != 2 {
+		t.Errorf("there are %d chains, want 2", chains)
 	}
 }
 
