@@ -140,6 +140,29 @@ func manyInstances(backup, syncGroup string) serving.Cluster {
 	return c
 }
 
+func TestOneInstanceKeepsItsSyncGroupFromPreempting(t *testing.T) {
+	t.Parallel()
+	for want, edit := range map[string]func(*spec.VRRPInstance){
+		"preempt = false":     func(v *spec.VRRPInstance) { v.Preempt = false },
+		"preempt_delay of 5m": func(v *spec.VRRPInstance) { v.PreemptDelay = spec.Duration(5 * time.Minute) },
+	} {
+		c := manyInstances("healthy", "group")
+		for name, v := range c["d2"].VRRPInstances {
+			v.Spec.Priority, v.Status.EffectivePriority = 200, 200
+			if name == "web9" {
+				edit(&v.Spec)
+			}
+			c["d2"].VRRPInstances[name] = v
+		}
+
+		report := &spec.Serving{Explanations: rules.Explain(c)}
+		got := report.Explanations["web0"]
+		if len(got) != 1 || !strings.Contains(got[0].Detail, want) || rules.ExpectsMove(report) {
+			t.Errorf("%+v, want %q and no move", got, want)
+		}
+	}
+}
+
 func TestEachOfManyInstancesIsExplained(t *testing.T) {
 	t.Parallel()
 	for backup, want := range map[string]int{"healthy": 0, "away": 250} {

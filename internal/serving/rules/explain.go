@@ -37,8 +37,8 @@ func Explain(cluster serving.Cluster) map[string][]spec.Explanation {
 	return explain(cluster, cluster.Unreachable())
 }
 
-// ExpectsMove reports whether a director is only getting ready to take over some VIPs. A delay that is configured, or that a
-// failure has earned, does not count, because it can be long.
+// ExpectsMove reports whether a director will take over some VIPs as soon as it is ready. A preempt_delay or a damping does not
+// count, because it is meant to keep the VIPs where they are.
 func ExpectsMove(report *spec.Serving) bool {
 	if report == nil {
 		return false

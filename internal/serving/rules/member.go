@@ -61,6 +61,15 @@ func (m Member) bestPriority() int {
 	return best
 }
 
+// preemption returns whether the member preempts, and after which delay. A sync group waits for all of its instances.
+func (m Member) preemption() (preempts bool, delay spec.Duration) {
+	preempts = true
+	for _, v := range m.group() {
+		preempts, delay = preempts && v.Preempt, max(delay, v.PreemptDelay)
+	}
+	return preempts, delay
+}
+
 // lostPriority returns how much priority the member's trackers cost it.
 func (m Member) lostPriority() int { return max(m.bestPriority()-m.Status.EffectivePriority, 0) }
 

@@ -125,6 +125,7 @@ func (c Case) priorityDecides() Decision {
 	holder, candidate := c.Holder, c.Candidate
 	own, theirs := candidate.Status.EffectivePriority, holder.Status.EffectivePriority
 	comparison := fmt.Sprintf("%d, and the active director's is %d", own, theirs)
+	preempts, delay := candidate.preemption()
 
 	switch {
 	case c.Cause == Preemption:
@@ -135,10 +136,10 @@ func (c Case) priorityDecides() Decision {
 		return stay("its tracked checks lower its priority to " + comparison).endedBy(candidate.listTrackers())
 	case own <= theirs:
 		return stay("its priority is " + comparison + c.despiteFailure()).endedByFailover(holder)
-	case !candidate.Spec.Preempt:
+	case !preempts:
 		return stay("it has preempt = false" + c.despiteFailure()).endedByFailover(holder)
-	case candidate.Spec.PreemptDelay > 0:
-		return wait(fmt.Sprintf("it preempts after its preempt_delay of %s", candidate.Spec.PreemptDelay)).endedByFailover(holder)
+	case delay > 0:
+		return wait(fmt.Sprintf("it preempts after its preempt_delay of %s", delay)).endedByFailover(holder)
 	}
 	return wait("it is about to preempt")
 }
