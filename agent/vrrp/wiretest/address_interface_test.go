@@ -302,8 +302,14 @@ func startPinging(t *testing.T, from *lab.Host, to netip.Addr) *pinger {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	p := &pinger{replies: map[uint32]bool{}}
 	t.Cleanup(func() { _ = conn.Close() })
+
+	// The default has room for a quarter of a second of replies, and a busy host can delay the reader for longer.
+	if err := conn.(*net.IPConn).SetReadBuffer(4 << 20); err != nil {
+		t.Fatal(err)
+	}
+
+	p := &pinger{replies: map[uint32]bool{}}
 	go func() {
 		var message [64]byte
 		for {

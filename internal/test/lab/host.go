@@ -181,23 +181,28 @@ func (h *Host) Restore() error {
 	return nil
 }
 
-// waitLocal waits until an interface's IPv6 addresses are usable, which is slightly after the interface comes up.
+// waitLocal waits until an interface's IPv6 addresses are usable, which is slightly after the interface comes up. It lists them
+// anew each time, because a director that hears its partner again may remove its VIPs meanwhile.
 func waitLocal(links *netlink.Handle, link netlink.Link) error {
-	addresses, err := links.AddrList(link, netlink.FAMILY_V6)
-	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) { // caused by changes to other links
-		return err
+	isUnusable := func(a netlink.Addr) bool {
+		routes, err := links.RouteGet(a.IP)
+		return err != nil || len(routes) == 0 || routes[0].Type != unix.RTN_LOCAL
 	}
-	for _, a := range addresses {
-		for deadline := time.Now().Add(carrierTimeout); ; time.Sleep(time.Millisecond) {
-			if routes, err := links.RouteGet(a.IP); err == nil && len(routes) > 0 && routes[0].Type == unix.RTN_LOCAL {
-				break
-			}
-			if time.Now().After(deadline) {
-				return fmt.Errorf("%s is not %s's own", a.IP, link.Attrs().Name)
-			}
+
+	for deadline := time.Now().Add(carrierTimeout); ; time.Sleep(time.Millisecond) {
+		addresses, err := links.AddrList(link, netlink.FAMILY_V6)
+		if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) { // caused by changes to other links
+			return err
+		}
+
+		i := slices.IndexFunc(addresses, isUnusable)
+		switch {
+		case i < 0:
+			return nil
+		case time.Now().After(deadline):
+			return fmt.Errorf("%s is not %s's own", addresses[i].IP, link.Attrs().Name)
 		}
 	}
-	return nil
 }
 
 // waitUp returns when an interface carries packets.
