@@ -59,7 +59,7 @@ func (l list) isRequired() bool { return l.role != direct }
 
 // declare returns the definition of a list in a table.
 func (l list) declare(f family, table *nftables.Table) *nftables.Set {
-	// Without an ID, the library takes one from an unsynchronized global.
+	// A rule declares the list again to refer to it, so the ID is fixed.
 	s := &nftables.Set{Table: table, Name: l.String(), ID: uint32(slices.Index(allLists, l) + 1)}
 	switch {
 	case l.byMark:
@@ -107,6 +107,6 @@ func sourceElement(mark uint32, source netip.Addr) element {
 
 func markKey(mark uint32) string { return string(binary.NativeEndian.AppendUint32(nil, mark)) }
 
-// markValue is big-endian, and the rule converts it. The library cannot declare the byte order of a map's values, so nft
+// markValue is big-endian, and the rule converts it. The map does not declare the byte order of its values, so nft
 // would list, and save, a mark in host order with its bytes reversed.
 func markValue(mark uint32) string { return string(binary.BigEndian.AppendUint32(nil, mark)) }
