@@ -80,7 +80,17 @@ func testKeysStayHidden(t *testing.T, d *machine.Machine) {
 	shell(t, d, awayAndBack)
 	awaitMachine(t, d, "the path unit hides restored keys", func() bool { return readable() == "" })
 
-	shell(t, d, "systemctl stop lvs-agent-hide-keys.path lvs-agent-hide-keys.service; "+awayAndBack)
+	// The path unit does not watch while its service runs, so this restores the keys at the very end of a run.
+	shell(t, d, `mkdir /etc/systemd/system/lvs-agent-hide-keys.service.d
+		printf '[Service]\nExecStartPost=-/bin/sh -ec "rm /run/once; `+awayAndBack+`; touch /run/restored"\n' \
+			>/etc/systemd/system/lvs-agent-hide-keys.service.d/late.conf
+		systemctl daemon-reload
+		touch /run/once
+		systemctl restart lvs-agent-hide-keys.service
+		test -e /run/restored`)
+	awaitMachine(t, d, "keys that came back during a run are hidden", func() bool { return readable() == "" })
+
+	shell(t, d, "systemctl stop lvs-agent-hide-keys.path lvs-agent-hide-keys.service; systemctl stop 'lvs-agent-hide-keys-*'; "+awayAndBack)
 	if got, status := readable(), shell(t, d, "lvs-agent status"); got == "" || !strings.Contains(status, "lvs-agent hide-keys") {
 		t.Errorf("without the path unit, %q is readable and the status is\n%s", got, status)
 	}
