@@ -182,7 +182,7 @@ func (h *Host) Restore() error {
 }
 
 // waitLocal waits until an interface's IPv6 addresses are usable, which is slightly after the interface comes up. It lists them
-// anew each time, because a director that hears its partner again may remove its VIPs meanwhile.
+// on each attempt, because a director that receives adverts again may remove its VIPs meanwhile.
 func waitLocal(links *netlink.Handle, link netlink.Link) error {
 	isUnusable := func(a netlink.Addr) bool {
 		routes, err := links.RouteGet(a.IP)
