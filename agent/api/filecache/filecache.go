@@ -3,6 +3,7 @@
 package filecache
 
 import (
+	"errors"
 	"os"
 	"slices"
 	"sync"
@@ -76,14 +77,22 @@ func (r *Cache[T]) Reload() error {
 
 func (r *Cache[T]) refresh() {
 	stamps := r.stat()
-	if time.Since(r.loaded) < CheckInterval && equalStamps(r.stamps, stamps) {
+	isUnchanged := r.stamps != nil && equalStamps(r.stamps, stamps)
+	if time.Since(r.loaded) < CheckInterval && isUnchanged {
+		return
+	}
+
+	r.stamps = stamps
+	r.loaded = time.Now()
+	value, err := r.load()
+
+	// Such an error says nothing about the files, so what was read from them stands.
+	if isUnchanged && lacksResources(err) {
 		return
 	}
 
 	previous := r.err
-	r.stamps = stamps
-	r.loaded = time.Now()
-	r.value, r.err = r.load()
+	r.value, r.err = value, err
 	if r.err == nil {
 		return
 	}
@@ -92,6 +101,11 @@ func (r *Cache[T]) refresh() {
 	if isNewError {
 		r.onError(r.err)
 	}
+}
+
+// lacksResources reports whether the process or the host is out of file descriptors or memory.
+func lacksResources(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
 }
 
 func (r *Cache[T]) stat() []stamp {

@@ -1,0 +1,54 @@
+package filecache
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+func TestOnlyAnUnchangedFileOutlastsALackOfResources(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		err            error
+		changes, stays bool
+	}{
+		"no descriptors":       {err: syscall.EMFILE, stays: true},
+		"none on the host":     {err: syscall.ENFILE, stays: true},
+		"no memory":            {err: syscall.ENOMEM, stays: true},
+		"the file has changed": {err: syscall.EMFILE, changes: true},
+		"it is unreadable":     {err: syscall.EACCES},
+	} {
+		path := filepath.Join(t.TempDir(), "ca.pem")
+		write := func(text string) {
+			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		write("trusted")
+
+		var failure error
+		cache, _ := New(func() (bool, error) {
+			if failure != nil {
+				return false, fmt.Errorf("read the file: %w", failure)
+			}
+			return true, nil
+		}, func(error) {}, path)
+
+		if tt.changes {
+			write("revoked since")
+		}
+		failure = tt.err
+		for range 2 {
+			if err := cache.Reload(); cache.Get() != tt.stays || (err == nil) != tt.stays {
+				t.Errorf("%s: the value stays: %t, with the error %v", name, cache.Get(), err)
+			}
+		}
+
+		failure = nil
+		if err := cache.Reload(); err != nil || !cache.Get() {
+			t.Errorf("%s: it does not recover: %v", name, err)
+		}
+	}
+}
