@@ -102,7 +102,10 @@ func (c *cache) replay(r record, now time.Duration) (news bool) {
 		s := c.slots[i]
 		seenThisRound := s.reported == c.round || s.replayed == c.round
 		peerIsNewer := now+r.timeout() >= s.expires+skew
-		if seenThisRound || !peerIsNewer {
+
+		// The template of a restarted agent may come from its own kernel, which has missed the client's move.
+		isCurrent := seenThisRound && !c.reassigns(r, now)
+		if isCurrent || !peerIsNewer {
 			return false
 		}
 		inherited = s.inherited

@@ -255,8 +255,14 @@ func (s *session) fetchWindow(ctx context.Context, from peerID, first uint32) (w
 			s.mu.Lock()
 			now := s.now()
 			for r := range recordsIn(c.records) {
-				if s.cache.replay(r, now) {
-					w.news = append(w.news, r)
+				reassigns := s.cache.reassigns(r, now)
+				if !s.cache.replay(r, now) {
+					continue
+				}
+
+				w.news = append(w.news, r)
+				if reassigns {
+					s.templates.add(r)
 				}
 			}
 			s.mu.Unlock()

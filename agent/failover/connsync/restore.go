@@ -113,7 +113,8 @@ func (s *session) sift(first uint32, work restores) (records []record, next uint
 		case next-first == slotsPerLock:
 			return records, next
 		case len(slot.record) == 0 || slot.expires <= now:
-		case len(work.ended) > 0 && s.services.goesTo(slot.record, work.ended):
+		case len(work.ended) > 0 && !slot.record.isTemplate() && s.services.goesTo(slot.record, work.ended):
+			// A template stays, because this kernel may still have it, and the client's next one has to replace it.
 			c.remove(slot.record.key(), next)
 		case len(work.returned) > 0 && s.services.goesTo(slot.record, work.returned):
 			records = append(records, slot.record.appendTo(nil, slot.expires-now))

@@ -211,6 +211,31 @@ func (s *services) observe(keys []ipvs.ServiceKey, table ipvs.Table) (joined, wi
 
 // forwards reports whether this director is active for a service. The caller must hold mu.
 func (s *services) forwards(key ipvs.ServiceKey) bool {
+	return s.allInstances(key, func(name string) bool { return s.active[name] })
+}
+
+// standbyTest returns a test for the records of services for which this director is known to be a backup. It judges each service once.
+func (s *services) standbyTest() func(record) bool {
+	isBackup := func(instance string) bool {
+		isActive, hasStarted := s.active[instance]
+		return hasStarted && !isActive
+	}
+
+	known := map[ipvs.ServiceKey]bool{}
+	return func(r record) bool {
+		s.mu.RLock()
+		defer s.mu.RUnlock()
+
+		key, found := s.serviceOf(r)
+		if _, isKnown := known[key]; !isKnown {
+			known[key] = found && s.allInstances(key, isBackup)
+		}
+		return known[key]
+	}
+}
+
+// allInstances reports whether a service is on VRRP instances, and all of them pass a test. The caller must hold mu.
+func (s *services) allInstances(key ipvs.ServiceKey, passes func(instance string) bool) bool {
 	v, exists := s.desired.VirtualServers[s.names[key]]
 	if !exists {
 		return false
@@ -221,7 +246,7 @@ func (s *services) forwards(key ipvs.ServiceKey) bool {
 	found := false
 	for name, instance := range s.desired.VRRPInstances {
 		if matchesAnyVIP || v.Follow == name || slices.Contains(instance.VIPs(), v.Address) {
-			if !s.active[name] {
+			if !passes(name) {
 				return false
 			}
 			found = true

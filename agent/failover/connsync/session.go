@@ -106,6 +106,7 @@ type session struct {
 	requests           requests
 	overload           overload
 	restores           restores
+	templates          templates
 }
 
 // drops is a series of dropped hellos. A pause of Discovery ends the series.
@@ -141,6 +142,7 @@ func newSession(c Config, n Network, syncID uint8, services *services) *session 
 	s := &session{
 		services:     services,
 		restores:     restores{wake: make(chan struct{}, 1)},
+		templates:    templates{reassigned: map[key]struct{}{}, wake: make(chan struct{}, 1)},
 		Config:       c,
 		network:      n,
 		syncID:       syncID,
@@ -188,6 +190,7 @@ func (s *session) run(ctx context.Context) error {
 	s.seed(ctx)
 	tasks.Go(func() { s.learn(ctx) })
 	tasks.Go(func() { s.restoreServers(ctx) })
+	tasks.Go(func() { s.replaceTemplates(ctx) })
 	tasks.Go(func() { s.watchInherited(ctx) })
 	tasks.Go(func() {
 		defer stopListening()
@@ -291,6 +294,9 @@ func (s *session) handleRecords(message []byte, how Arrival) {
 	now := s.now()
 	isEarly := s.early != nil && how == Received
 	for r := range records {
+		if how == Received && s.cache.reassigns(r, now) {
+			s.templates.add(r)
+		}
 		s.cache.observe(r, how, now)
 		if isEarly && len(s.early) < MaxRecords {
 			s.early[r.key()] = struct{}{}
