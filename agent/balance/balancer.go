@@ -86,9 +86,11 @@ type Config struct {
 	// PrepareReset is called before the kernel removes fenced servers and expires their connections, and reset afterward.
 	PrepareReset func(removals []ipvs.Op) (reset func())
 
-	// Expiring calls remove so that the kernel expires the connections of the servers that it removes, regardless of
-	// EndsConnections.
-	Expiring func(remove func())
+	// MayChangeExpiry reports whether EndsConnections may be overridden for a moment. Expiring then calls remove so that the kernel
+	// expires the connections of all removed servers. Preserving calls reorder so that it keeps them, or fails without the call.
+	MayChangeExpiry func() bool
+	Expiring        func(remove func())
+	Preserving      func(reorder func()) error
 	// Barred returns why a virtual server must stay out of the table, or "".
 	Barred   func(name string) string
 	Observer TableObserver
@@ -118,7 +120,9 @@ type Balancer struct {
 	probeTemplates     func(spec.ServerKey) uint64
 	overloads          overloads
 	prepareReset       func([]ipvs.Op) func()
+	mayChangeExpiry    func() bool
 	expiring           func(remove func())
+	preserving         func(reorder func()) error
 	barred             func(name string) string
 	observer           TableObserver
 	places             places
@@ -140,6 +144,7 @@ type Balancer struct {
 	adopted   map[ipvs.ServiceKey]time.Time
 	adoptions Ledger
 	retiring  retiring
+	orphans   orphans
 	watch     drift.Watch
 	announced announced
 	// served is the last request that a pass has served, and failure is the error of that pass.
@@ -191,7 +196,9 @@ func New(c Config) *Balancer {
 		flows:              c.Flows,
 		probeTemplates:     c.ProbeTemplates,
 		prepareReset:       c.PrepareReset,
+		mayChangeExpiry:    c.MayChangeExpiry,
 		expiring:           c.Expiring,
+		preserving:         c.Preserving,
 		barred:             c.Barred,
 		observer:           c.Observer,
 		places:             places{disk: c.Places},
@@ -202,6 +209,7 @@ func New(c Config) *Balancer {
 		adopted:   map[ipvs.ServiceKey]time.Time{},
 		adoptions: c.Adoptions,
 		retiring:  retiring{},
+		orphans:   orphans{connections: map[ipvs.DestinationKey]time.Time{}, flows: map[ipvs.DestinationKey]ipvs.Destination{}},
 		failure: drift.Failure{
 			Log:       c.Log,
 			Begins:    "cannot update the IPVS table; retrying",

@@ -1010,3 +1010,26 @@ func (d *director) Set(desired spec.Desired) {
 func testConfig(k Kernel, checks Checks) Config {
 	return Standalone(k, checks, &ledger{}, slog.New(slog.DiscardHandler))
 }
+
+func TestHashBorrowsItsFallbackFlagWhileAServerFails(t *testing.T) {
+	onDirector(t, drift.Repair, func(_ *testing.T, d *director) {
+		const first, second = "-a -t 192.0.2.100:80 -r 192.0.2.21:80 -g -w ", "-a -t 192.0.2.100:80 -r 192.0.2.22:80 -g -w 1"
+		const spare = "192.0.2.23:80"
+		state := with(web(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.Scheduler, v.OnFailure = "sh", spec.Quiesce })
+		state.RealServers.Put(server(spare), spec.RealServer{Weight: 1, Backup: true})
+
+		for _, server := range []string{a, b, spare} {
+			d.checks.set(server, spec.Healthy)
+		}
+		d.Set(state)
+		d.wants("-A -t 192.0.2.100:80 -s sh", first+"1", second)
+
+		d.checks.set(a, spec.Unhealthy)
+		d.Trigger()
+		d.wants("-A -t 192.0.2.100:80 -s sh -b sh-fallback", first+"0", second)
+
+		d.checks.set(a, spec.Healthy)
+		d.Trigger()
+		d.wants("-A -t 192.0.2.100:80 -s sh", first+"1", second)
+	})
+}

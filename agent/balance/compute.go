@@ -77,12 +77,11 @@ func addServers(
 			quiesce(table, v, address, destination)
 
 		case health == spec.Unhealthy:
-			if action, _ := v.FailureAction(server); action == spec.Remove {
-				continue
+			// A backup server that waits would take a share of a hash, and keep a borrowed flag on for good.
+			wouldShiftHash := v.BorrowsFallback() && server.Backup && !pool.backupsActive
+			if action, _ := v.FailureAction(server); action == spec.Quiesce && !wouldShiftHash {
+				quiesce(table, v, address, destination)
 			}
-			keepPlace(service, address, destination)
-			destination.Weight = 0
-			service.Destinations[address] = destination
 
 		case drained, destination.Weight == 0:
 			// Weight 0 is valid with every scheduler, whether it comes from the configuration or a check script, so it needs

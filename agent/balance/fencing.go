@@ -9,28 +9,38 @@ import (
 )
 
 // applyOps writes to the kernel, and resets the connections that it expires with a fenced server.
-func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, names map[ipvs.ServiceKey]string) (writes int, err error) {
+func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, seen observation) (writes int, err error) {
+	apply := func(ops []ipvs.Op) {
+		if len(ops) > 0 {
+			n, failure := b.kernel.Apply(ctx, ops)
+			writes, err = writes+n, errors.Join(err, failure)
+		}
+	}
+
 	// The connections have to be listed before the removal expires them.
-	fenced := b.fencedRemovals(ops, names)
+	fenced := b.fencedRemovals(ops, seen.names)
 	if len(fenced) > 0 && b.expiresConnections() {
 		reset := b.prepareReset(fenced)
 		defer reset()
 	}
 
-	ops, final := b.splitFinalRemovals(ops, names)
+	reorders, ops := splitReorders(ops)
+	if len(reorders) > 0 {
+		if failure := b.preserving(func() { apply(reorders) }); failure != nil {
+			err = failure
+		}
+	}
+
+	ops, expiring := b.splitExpiringRemovals(ops, seen)
 	if slices.ContainsFunc(ops, isRemoval) {
 		b.observer.Removing(ops, b.expiresConnections())
 	}
-	writes, err = b.kernel.Apply(ctx, ops)
-	if len(final) > 0 {
-		b.observer.Removing(final, true)
-		b.expiring(func() {
-			finalWrites, finalErr := b.kernel.Apply(ctx, final)
-			writes += finalWrites
-			err = errors.Join(err, finalErr)
-		})
-	}
+	apply(ops)
 
+	if len(expiring) > 0 {
+		b.observer.Removing(expiring, true)
+		b.expiring(func() { apply(expiring) })
+	}
 	return writes, err
 }
 
@@ -38,35 +48,15 @@ func isRemoval(op ipvs.Op) bool {
 	return op.Action == ipvs.DeleteDestination || op.Action == ipvs.DeleteService
 }
 
-// splitFinalRemovals separates the removals of servers that are no longer configured. The kernel would keep their
-// connections in case they return, and drop the packets of every client that reuses its source port.
-func (b *Balancer) splitFinalRemovals(ops []ipvs.Op, names map[ipvs.ServiceKey]string) (others, final []ipvs.Op) {
-	desired := b.latestDesired()
-	if desired == nil {
-		return ops, nil
+// splitReorders separates the writes before the first removal, if they take a server out to add it again.
+func splitReorders(ops []ipvs.Op) (reorders, others []ipvs.Op) {
+	if !slices.ContainsFunc(ops, func(op ipvs.Op) bool { return op.Action == ipvs.LiftDestination }) {
+		return nil, ops
 	}
-
-	isFinal := func(op ipvs.Op) bool {
-		_, configured := desired.RealServers[names[op.Service]][op.Server]
-		return op.Action == ipvs.DeleteDestination && !configured
+	if first := slices.IndexFunc(ops, isRemoval); first >= 0 {
+		return ops[:first], ops[first:]
 	}
-	if !slices.ContainsFunc(ops, isFinal) || b.expiresConnections() {
-		return ops, nil
-	}
-
-	// Expiring these connections also expires those of all other removed servers, including another program's.
-	if len(b.observed.foreign()) > 0 {
-		return ops, nil
-	}
-
-	for _, op := range ops {
-		if isFinal(op) {
-			final = append(final, op)
-		} else {
-			others = append(others, op)
-		}
-	}
-	return others, final
+	return ops, nil
 }
 
 // fencedRemovals selects the removals of fenced servers from TCP services. A deleted server has its service's settings.

@@ -113,6 +113,7 @@ func (b *Balancer) reconcile(ctx context.Context, desired spec.Desired, r reques
 		}
 	}
 	b.recordApplied(seen, services, left)
+	b.expireOrphanedFlows(ctx)
 
 	// Publish the observation and the events.
 	seen.degraded = failures(err)
@@ -301,7 +302,7 @@ func (b *Balancer) keepOrder(table ipvs.Table) {
 		if service.Placement == nil {
 			continue
 		}
-		if !b.expiresConnections() {
+		if !b.expiresConnections() || b.mayChangeExpiry() {
 			return
 		}
 		service.Placement.Reorder = false

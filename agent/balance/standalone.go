@@ -30,7 +30,9 @@ func Standalone(k Kernel, checks Checks, ledger Ledger, log *slog.Logger) Config
 		ProbeTemplates:   func(spec.ServerKey) uint64 { return 0 },
 		Flows:            func(spec.ServerKey) (uint64, bool) { return 0, false },
 		PrepareReset:     func([]ipvs.Op) func() { return func() {} },
+		MayChangeExpiry:  func() bool { return true },
 		Expiring:         func(remove func()) { remove() },
+		Preserving:       func(reorder func()) error { reorder(); return nil },
 		Publish:          func(...spec.Event) {},
 	}
 }

@@ -34,7 +34,7 @@ func (b *Balancer) write(
 		b.filling = b.filling || addsFirstServer(ops, seen.table)
 
 		var writes int
-		writes, failure = b.applyOps(ctx, ops, seen.names)
+		writes, failure = b.applyOps(ctx, ops, seen)
 		failpoint.Reach(failpoint.Applied)
 		b.counters.Wrote(writes)
 		b.log.Info("changed the kernel's table", "writes", writes)

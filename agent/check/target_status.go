@@ -112,3 +112,12 @@ func (t *target) replicaFacts() probe.ReplicaFacts {
 	}
 	return t.last.Replica.ReplicaFacts
 }
+
+// GetsErrors reports whether a check script fails, and its last round got an error response.
+func (c *Checker) GetsErrors(script string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	t, known := c.scripts[script]
+	return known && t.counter.health == spec.Unhealthy && t.last.err != nil && t.last.ErrorResponse
+}

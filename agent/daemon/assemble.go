@@ -162,12 +162,15 @@ func (a *assembler) assembleBalancing() {
 	})
 
 	s.Balancer = balance.New(balance.Config{
-		Kernel:          h.Table,
-		Modules:         h.Modules,
-		EndsConnections: h.Settings.EndsConnections,
-		PrepareReset:    h.PrepareReset,
-		Expiring:        s.Expiring,
-		Barred:          func(name string) string { return s.Rules.Unfiltered(name) },
+		Kernel:       h.Table,
+		Modules:      h.Modules,
+		PrepareReset: h.PrepareReset,
+		Barred:       func(name string) string { return s.Rules.Unfiltered(name) },
+
+		EndsConnections: func() bool { return s.Settings.ExpiresConnections() },
+		MayChangeExpiry: func() bool { return s.Settings.MayChangeExpiry() },
+		Expiring:        func(remove func()) { s.Settings.Expiring(remove) },
+		Preserving:      func(reorder func()) error { return s.Settings.Preserving(reorder) },
 
 		ExpiresTemplates: func() bool { return s.Settings.ExpiresTemplates() },
 		Flows:            func(key spec.ServerKey) (uint64, bool) { return conntable.Flows(a.connectionTable(), s.Running(), key) },
@@ -243,6 +246,7 @@ func (a *assembler) assembleVRRP() {
 
 		OnPreempting: s.Waker(system.PreemptionAwaited),
 		OnElected:    s.Waker(system.InstanceElected),
+		OnPriority:   s.Waker(system.PriorityChanged),
 		OnSuccession: s.Waker(system.SuccessionChanged),
 		OnDoubt:      s.Waker(system.AdvertsInDoubt),
 		Changed:      s.Waker(system.InstanceChanged),

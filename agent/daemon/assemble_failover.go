@@ -309,7 +309,8 @@ func (a *assembler) assembleDrains() {
 		Publish:  s.Publish,
 		Log:      s.Log,
 
-		Reannounce: s.Engine.Reannounce,
+		ReturnPriority: s.ReturnPriority,
+		Reannounce:     s.Engine.Reannounce,
 
 		Read: func(ctx context.Context, partner string) (spec.Election, error) {
 			return s.Partners.Election(ctx, partner, false)

@@ -21,6 +21,7 @@ func director(warnings ...spec.Warning) *Director {
 		d.Desired.RealServers.Put(spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort(address)}, spec.RealServer{})
 	}
 	d.Status.IPVSSettings.Sysctls = map[string]int{"net.ipv4.ip_forward": 0}
+	d.Status.Unforwarded = []spec.UnforwardedServer{{VirtualServer: "web", Address: netip.MustParseAddrPort("192.0.2.21:80")}}
 	d.Status.WarningFields = spec.Warnings(warnings).Fields()
 	return d
 }

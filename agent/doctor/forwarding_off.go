@@ -3,12 +3,6 @@ package doctor
 import (
 	"context"
 	"fmt"
-	"net/netip"
-	"slices"
-	"strings"
-
-	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -24,56 +18,33 @@ func forwardingOff() Cause {
 }
 
 func findForwardingOff(_ context.Context, d *Director) (all spec.Warnings, _ error) {
-	configured := d.configuredSysctls()
-	for _, kind := range []struct {
-		family             spec.Family
-		setting, attribute string
-		configured         *bool
-	}{
-		{spec.IPv4, "net.ipv4.ip_forward", "ip_forward", configured.IPForward},
-		{spec.IPv6, "net.ipv6.conf.all.forwarding", "ipv6_forward", configured.IPv6Forward},
-	} {
-		if on, known := d.Status.IPVSSettings.Sysctls[kind.setting]; !known || on != 0 {
-			continue
+	for _, server := range d.Status.Unforwarded {
+		family := spec.FamilyOf(server.Address.Addr())
+		setting, configured := "net.ipv4.ip_forward", d.configuredSysctls().IPForward
+		if family == spec.IPv6 {
+			setting, configured = "net.ipv6.conf.all.forwarding", d.configuredSysctls().IPv6Forward
 		}
 
-		forwardsFrom := d.forwardingInterfaces()
-		server, ok := d.firstServer(func(key spec.ServerKey, service *spec.VirtualServer, method spec.ForwardingMethod) bool {
-			server := key.Address.Addr()
-			return method == spec.NAT && spec.FamilyOf(server) == kind.family && !forwardsFrom(service, server)
-		})
-		if !ok {
-			continue
+		effect := "the value is 0, so clients receive no responses"
+		switch {
+		case server.AfterReboot:
+			effect = "the value is 0, and the agent no longer derives forwarding, so after a reboot clients will receive no responses"
+		case d.Status.IPVSSettings.Sysctls[setting] != 0:
+			effect = "forwarding is off on an interface, so clients receive no responses"
 		}
 
 		w := spec.Warning{
-			Object:  spec.Subject{Name: kind.setting},
-			Message: fmt.Sprintf("the value is 0, so clients receive no responses from real servers with forwarding_method nat, such as %s", server),
-			Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", kind.attribute),
+			Object:  spec.Subject{Name: setting},
+			Message: fmt.Sprintf("%s from real servers with forwarding_method nat, such as %s", effect, server.Key()),
+			Fix:     fmt.Sprintf("set sysctls = { %s = true } in lvs_ipvs_settings", spec.ForwardingSysctl(family)),
 		}
-		if isOn(kind.configured) {
-			w = d.asDrift(w, kind.attribute)
+		switch {
+		case d.Status.IPVSSettings.Sysctls[setting] != 0:
+			w.Fix = "set net.ipv4.conf.INTERFACE.forwarding to 1 for the interface toward that server, and remove what resets it"
+		case isOn(configured):
+			w = d.asDrift(w, spec.ForwardingSysctl(family))
 		}
 		all = append(all, w)
 	}
 	return all, nil
-}
-
-// forwardingInterfaces returns a test for the servers whose responses an interface forwards, although the host does not.
-func (d *Director) forwardingInterfaces() func(*spec.VirtualServer, netip.Addr) bool {
-	isLeftOut := slices.ContainsFunc(d.Status.DerivedSysctls, func(s spec.DerivedSysctl) bool {
-		return strings.HasSuffix(s.Name, ".forwarding") && s.LeftOut != ""
-	})
-
-	var networks []netip.Prefix
-	for name, i := range d.Status.Facts.Interfaces {
-		if on, err := sysctl.IPv4Conf(name, "forwarding").Int(); err == nil && on != 0 {
-			networks = append(networks, i.Addresses...)
-		}
-	}
-
-	return func(service *spec.VirtualServer, server netip.Addr) bool {
-		isAttached := server.Is4() && slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(server) })
-		return isAttached || recommended.DerivesForwarding(d.Desired, service) && !isLeftOut
-	}
 }

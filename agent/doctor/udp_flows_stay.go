@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -27,7 +28,9 @@ func findUDPFlowsStay(_ context.Context, d *Director) (spec.Warnings, error) {
 
 	for _, name := range slices.Sorted(maps.Keys(d.Desired.VirtualServers)) {
 		v := d.Desired.VirtualServers[name]
-		if v.Protocol != spec.UDP || v.OnePacket || len(d.Desired.RealServers[name]) < 2 {
+		hasFlowsToMove := v.Protocol == spec.UDP && !v.OnePacket && len(d.Desired.RealServers[name]) > 1
+		agentMovesThem := v.Recommended && d.expiresOnRemoval()
+		if !hasFlowsToMove || agentMovesThem {
 			continue
 		}
 
@@ -44,4 +47,16 @@ func findUDPFlowsStay(_ context.Context, d *Director) (spec.Warnings, error) {
 		return spec.Warnings{w}, nil
 	}
 	return nil, nil
+}
+
+// expiresOnRemoval reports whether it is enough that the agent sets the sysctl while it removes a server. Before Linux 5.9, only a
+// packet expires a flow.
+func (d *Director) expiresOnRemoval() bool {
+	// An unknown release counts as old.
+	var major, minor int
+	release, _ := sysctl.Named("kernel.osrelease").Get()
+	_, _ = fmt.Sscanf(release, "%d.%d", &major, &minor)
+	isRecent := slices.Compare([]int{major, minor}, []int{5, 9}) >= 0
+
+	return isRecent && slices.ContainsFunc(d.Status.DerivedSysctls, func(s spec.DerivedSysctl) bool { return s.Momentary })
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -75,7 +76,8 @@ type Hooks struct {
 	mu     sync.Mutex
 	queues map[spec.HookID]*hookQueue
 	// converging lists the hooks that enforce a state. It is owned by Run.
-	converging []spec.HookID
+	converging  []spec.HookID
+	lastResorts lastResorts
 	// progress is closed when an attempt finishes. It is nil if there are no waiters.
 	progress chan struct{}
 	// lastRevision is the revision of the last event that was read, or nil.
@@ -85,6 +87,7 @@ type Hooks struct {
 // New returns Hooks that have not read any events.
 func New(c Config) *Hooks {
 	h := &Hooks{Config: c, concurrency: newConcurrency(), definitions: newHookDefinitions(), queues: map[spec.HookID]*hookQueue{}}
+	h.lastResorts = lastResorts{}
 	h.journal = &journal{Config: &h.Config}
 	return h
 }
@@ -228,8 +231,7 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 		}
 
 		defined := h.definitions.find(objectOf(e), desired)
-		for _, id := range defined.HooksFor(e) {
-			n := h.notification(id, e, defined)
+		for id, n := range h.notifications(e, defined) {
 			dropped, changed := h.queue(id).add(n)
 			keep[id] = append(keep[id], n)
 			if dropped != nil {
@@ -246,6 +248,30 @@ func (h *Hooks) enqueue(events []spec.Event, d *deliveries) {
 	for id := range keep {
 		d.start(h.queues[id])
 	}
+}
+
+// notifications returns what each hook gets for an event. The caller holds mu.
+func (h *Hooks) notifications(e spec.Event, d spec.Desired) map[spec.HookID]spec.Notification {
+	alert, plain := h.lastResorts.views(e)
+	isAlert := func(id spec.HookID) bool {
+		v, _ := d.Hook(id)
+		return alertsOnFault(v)
+	}
+
+	all := map[spec.HookID]spec.Notification{}
+	for _, id := range slices.DeleteFunc(d.HooksFor(plain), isAlert) {
+		all[id] = h.notification(id, plain, d)
+	}
+	if alert == nil {
+		return all
+	}
+
+	for _, id := range d.HooksFor(*alert) {
+		if isAlert(id) {
+			all[id] = h.notification(id, *alert, d)
+		}
+	}
+	return all
 }
 
 func (h *Hooks) notification(id spec.HookID, e spec.Event, d spec.Desired) spec.Notification {

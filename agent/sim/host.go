@@ -139,6 +139,8 @@ func (h *host) Settings() agenthost.Settings {
 
 func (*host) InterfaceTo(netip.Addr) string { return "" }
 
+func (*host) RouteRank(netip.Addr) (bits, metric int) { return 0, 0 }
+
 func (*host) RouteProblem(netip.Addr, bool) link.RouteProblem { return link.RouteProblem{} }
 
 func (h *host) Sync() connsync.Host { return h.kernel.connections }

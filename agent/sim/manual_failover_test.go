@@ -52,3 +52,42 @@ func TestManualFailoverOutlastsOnlyARestart(t *testing.T) {
 		})
 	}
 }
+
+func TestWeightsOverrideAFailoverForALaterFailure(t *testing.T) {
+	failOver := func(c *cluster) { c.call(c.d1, http.MethodPost, "/failover", "") }
+	restart := func(c *cluster) { c.restartAgent(c.d1) }
+	unplug := func(d *director) { d.running.Load().links.SetFailure("eth1", "interface eth1 has no carrier") }
+	successorLosesLink := func(c *cluster) { unplug(c.d2) }
+	bothLoseIt := func(c *cluster) {
+		unplug(c.d2)
+		time.Sleep(time.Second)
+		unplug(c.d1)
+	}
+
+	type steps []func(*cluster)
+	for name, tt := range map[string]struct {
+		steps steps
+		want  string
+	}{
+		"the successor loses a link": {steps{failOver, successorLosesLink}, "d1"},
+		"after a restart":            {steps{failOver, restart, successorLosesLink}, "d1"},
+		"it was lost before":         {steps{successorLosesLink, failOver, restart}, "d2"},
+		"both lose it":               {steps{failOver, bothLoseIt}, "d2"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, 2, proxyPair(`track_interfaces = { eth1 = { weight = -60 } }`), func(c *cluster) {
+				for _, step := range tt.steps {
+					step(c)
+					time.Sleep(6 * time.Second)
+				}
+
+				for range 2 {
+					if got := c.holder(); got != tt.want {
+						c.t.Errorf("%s is active, want %s", got, tt.want)
+					}
+					time.Sleep(2 * time.Minute)
+				}
+			})
+		})
+	}
+}

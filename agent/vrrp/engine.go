@@ -63,6 +63,8 @@ type Config struct {
 	// OnElected is called when an instance becomes active, or stays active although another router was. It must not
 	// block.
 	OnElected func()
+	// OnPriority is called when the effective priority of an active instance changes. It must not block.
+	OnPriority func()
 	// OnDoubt is called when an advert is overdue, and after a change that other routers would miss if adverts were
 	// blocked. The caller may then read the partners for Relay. It must not block.
 	OnDoubt func()

@@ -79,6 +79,12 @@ func TestEngine_DerivedWeightIsAFaultOnlyIfAllChecksFindTheServiceStopped(t *tes
 		d.set(web(v))
 		synctest.Wait()
 		eventually(t, "the weight is explicit", holdsAsLastResort)
+
+		synctest.Wait()
+		begun, ended := d.events.of(spec.EventLastResortBegun), d.events.of(spec.EventLastResortEnded)
+		if len(begun) != 2 || len(ended) != 2 || ended[0].State.To != "fault" || begun[1].State.From != "fault" {
+			t.Errorf("the last resort has begun with %v, and ended with %v", begun, ended)
+		}
 	})
 }
 

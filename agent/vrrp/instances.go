@@ -41,6 +41,8 @@ type instanceInput struct {
 	fault string
 	// unchecked names a required tracker that has no result yet, or is "". See applyUnchecked.
 	unchecked string
+	// replacedFault is why the priority has dropped to 1 in place of a fault, or "".
+	replacedFault string
 	// hold is why the instance may not become active, or "".
 	hold string
 	// group is the sync group, or "". groupSize is the number of its members.
@@ -68,7 +70,7 @@ func (in *instanceInput) equal(other *instanceInput) bool {
 // sameElection compares what decides the instance's state.
 func (in *instanceInput) sameElection(other *instanceInput) bool {
 	sameGroup := in.group == other.group && in.groupSize == other.groupSize
-	sameFault := in.fault == other.fault && in.unchecked == other.unchecked
+	sameFault := in.fault == other.fault && in.unchecked == other.unchecked && in.replacedFault == other.replacedFault
 	return sameGroup && sameFault && in.params == other.params && in.hold == other.hold
 }
 
@@ -240,6 +242,7 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 	in.params.Priority = EffectivePriority(inst.spec.Priority, results)
 	in.fault = e.faultOf(inst, f, results)
 	in.unchecked = firstUnchecked(results)
+	in.replacedFault = firstReplacedFault(results)
 
 	hasRouting := len(in.routes) > 0 || len(in.rules) > 0
 	in.plain = !hasRouting && in.virtualLink == "" && !inst.spec.DropsPacketsToVIPs()
@@ -400,6 +403,7 @@ func (e *Engine) newRouter(name string, inst *instance) *virtualRouter {
 	r.publish = e.Publish
 	r.onPreempting = e.OnPreempting
 	r.onElected = e.OnElected
+	r.onPriority = e.OnPriority
 	r.onSuccession = e.OnSuccession
 	r.onDoubt = e.OnDoubt
 	r.authentication.hints = e.unauthenticated

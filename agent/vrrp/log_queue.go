@@ -77,6 +77,7 @@ func (r *virtualRouter) stateChanged(from spec.InstanceState) spec.Event {
 			EffectivePriority: now.EffectivePriority,
 			ActiveRouter:      now.ActiveRouter,
 			Unchecked:         now.UncheckedFrom != "",
+			LastResort:        r.lastResort,
 		},
 	}
 }

@@ -36,6 +36,7 @@ func Standalone(h Host, n Network) Config {
 
 		Changed:      func() {},
 		OnElected:    func() {},
+		OnPriority:   func() {},
 		OnDoubt:      func() {},
 		OnSuccession: func() {},
 		Roles:        func(map[string]bool) {},

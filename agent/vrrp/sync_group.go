@@ -35,7 +35,7 @@ func alignSyncGroups(members map[string]*instanceInput) {
 // alignSyncGroup aligns the members of one group. names must be sorted, so that all directors rank the members alike.
 func alignSyncGroup(group string, names []string, members map[string]*instanceInput) {
 	lowest := uint8(packet.PriorityOwner)
-	var fault, unchecked, hold string
+	var fault, unchecked, replacedFault, hold string
 	var fast, mayBeFenced bool
 	for _, name := range names {
 		in := members[name]
@@ -47,6 +47,9 @@ func alignSyncGroup(group string, names []string, members map[string]*instanceIn
 		}
 		if in.unchecked != "" && unchecked == "" {
 			unchecked = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.unchecked)
+		}
+		if in.replacedFault != "" && replacedFault == "" {
+			replacedFault = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.replacedFault)
 		}
 		if in.hold != "" && hold == "" {
 			hold = fmt.Sprintf("sync group %q: VRRP instance %q: %s", group, name, in.hold)
@@ -65,6 +68,7 @@ func alignSyncGroup(group string, names []string, members map[string]*instanceIn
 		in.params.TieDelay = election.TieDelay(in.params, rank)
 		in.fault = cmp.Or(in.fault, fault)
 		in.unchecked = cmp.Or(in.unchecked, unchecked)
+		in.replacedFault = cmp.Or(in.replacedFault, replacedFault)
 
 		// Only the reason of a hold is shared. A member that is held back is never ready, which keeps the whole group backup.
 		in.hold = cmp.Or(in.hold, hold)

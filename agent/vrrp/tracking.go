@@ -38,7 +38,7 @@ func (e *Engine) scriptResult(inst *instance, name string) TrackResult {
 
 	track := inst.spec.TrackScripts[name]
 	if track.ReplacesFault && e.servesNothing(inst.spec) {
-		track.Weight = 0
+		track.Weight, track.ReplacesFault = 0, false
 	}
 
 	return newTrackResult(track, passing, known, trackReasons{
@@ -120,7 +120,7 @@ func sorted(tracks map[string]spec.Track) []string { return slices.Sorted(maps.K
 type trackReasons struct{ passes, fails, unknown string }
 
 func newTrackResult(track spec.Track, passing, known bool, reasons trackReasons) TrackResult {
-	t := TrackResult{Weight: track.Weight, Inverse: track.Inverse, Known: known, Passing: passing, Reason: reasons.fails}
+	t := TrackResult{Weight: track.Weight, Inverse: track.Inverse, ReplacesFault: track.ReplacesFault, Known: known, Passing: passing, Reason: reasons.fails}
 	switch {
 	case !known:
 		t.Reason = reasons.unknown
@@ -174,6 +174,8 @@ type TrackResult struct {
 	Weight int
 	// Inverse reverses the sign of the weight. With a weight of 0 the instance is in fault while the object passes.
 	Inverse bool
+	// ReplacesFault means that the weight is derived, and stands for a fault.
+	ReplacesFault bool
 	// Known is set if there is a result. Without one a weight has no effect, and a weight of 0 means fault.
 	Known   bool
 	Passing bool

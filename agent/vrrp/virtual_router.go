@@ -33,7 +33,7 @@ type virtualRouter struct {
 	// onAddressFailure is called when the addresses could not be added to the interface.
 	onAddressFailure func(*virtualRouter, error)
 	// These callbacks are those of Config. onDoubt is also called on other goroutines.
-	onPreempting, onElected, onSuccession, onDoubt func()
+	onPreempting, onElected, onPriority, onSuccession, onDoubt func()
 	// publish is called on other goroutines.
 	publish func(...spec.Event)
 	// kernelFailures is written by the reconciler, and read by the status.
@@ -63,6 +63,8 @@ type virtualRouter struct {
 	hold  string
 	// unchecked means that the fault is only the lack of a first result.
 	unchecked bool
+	// lastResort means that a check has dropped the priority to 1 in place of a fault.
+	lastResort bool
 	// resigning is why the last Yield began, or "".
 	resigning string
 	// unready is why a preemption has to wait, or "".
@@ -315,6 +317,9 @@ func (r *virtualRouter) apply(l *eventLoop, now time.Duration, in instanceInput)
 	r.hookTimeout = in.hookTimeout
 	r.groupSize = in.groupSize
 	l.groups.move(r, in.group)
+
+	r.beginLastResort(l, in.replacedFault)
+	defer r.endLastResort(l, in.replacedFault)
 
 	r.step(l, now, election.Configure{Parameters: in.params})
 	if readvertises && r.machine.State() == spec.InstanceActive {

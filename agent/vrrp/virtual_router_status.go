@@ -23,6 +23,9 @@ func (r *virtualRouter) publishStep(l *eventLoop, now time.Duration, ev election
 	if after.State == spec.InstanceActive {
 		r.noteElection(now, ev, changed)
 	}
+	if after.State == spec.InstanceActive && after.EffectivePriority != before.EffectivePriority {
+		r.onPriority()
+	}
 
 	if after.Failover && !before.Failover {
 		l.log(r.failoverEntry(spec.EventFailoverBegun))

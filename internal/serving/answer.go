@@ -17,8 +17,6 @@ const (
 	// RouterUnconfirmed means that a router of the holder is not known to have ever responded. The verdict is Unknown if
 	// all that used to respond are silent.
 	RouterUnconfirmed spec.Reason = "router_unconfirmed"
-	// FailedOver means that the second director has given up the VIP on request, and does not preempt.
-	FailedOver spec.Reason = "failed_over"
 	// Standby means that the second director's database can be promoted. It is also why a holder does not serve.
 	Standby spec.Reason = spec.ReasonStandby
 )

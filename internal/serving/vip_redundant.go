@@ -64,10 +64,6 @@ func (v vip) followsService(holder, m member) spec.Answer {
 		return yes()
 	case slices.ContainsFunc(group, yields):
 		return yes()
-	case standby.Status.Failover:
-		// That is an explicit request, and part of every drill.
-		const detail = "after its failover, it takes over if the active director dies, but not if only that one's service fails"
-		return spec.Answer{Verdict: spec.VerdictYes, Reason: FailedOver, Detail: detail}.On(m.director)
 	}
 
 	const stays = "it would keep the VIPs if its service failed, because "

@@ -30,7 +30,7 @@ func TestRedundantMeansThatTheVIPWouldMove(t *testing.T) {
 		"yield_on":        {200, func(h, _ *vrrpObject) { h.Spec.YieldOn = []string{spec.YieldOnService} }, well},
 		"preference":      {200, func(h, _ *vrrpObject) { h.Spec.TrackScripts["db"] = spec.Track{Weight: -5} }, well},
 		"second tracker":  {200, func(h, _ *vrrpObject) { h.Spec.TrackScripts["pid"] = spec.Track{} }, well},
-		"failed over":     {50, func(_, b *vrrpObject) { b.Status.Failover = true }, "failed_over [] 1"},
+		"failed over":     {50, func(_, b *vrrpObject) { b.Status.Failover = true }, well},
 		"held back":       {150, func(_, b *vrrpObject) { b.Status.Reason = "startup hold" }, "waiting [not_redundant] 0"},
 		"slow to preempt": {50, func(_, b *vrrpObject) { b.Status.Wait, b.Status.Reason = spec.WaitsToPreempt, spec.NotReadyToPreempt }, "waiting [] 0"},
 		"one VIP less": {150, func(h, _ *vrrpObject) {

@@ -305,13 +305,6 @@ func (v vip) judge() VIPVerdict {
 		verdict.Redundant = verdict.Served
 	case redundant.Verdict == spec.VerdictNo, redundant.Reason == NotForwarded, v.isHeldBack(redundant), v.doubtsBackup(redundant):
 		verdict.Problems = append(verdict.Problems, notRedundant(v.subject, redundant))
-	case redundant.Reason == FailedOver:
-		verdict.Advice = spec.Warnings{{
-			Code:    spec.WarningNotRedundant,
-			Object:  v.subject,
-			Message: "it is only partly redundant: " + redundant.String(),
-			Fix:     spec.FixByRunning("when that director may serve again, run there", "lvs-agent failover --undo "+v.subject.Name),
-		}}
 	case redundant.Reason == TrackerUnproven:
 		verdict.Advice = spec.Warnings{{
 			Code:    spec.WarningNotRedundant,

@@ -76,6 +76,8 @@ type DerivedSysctl struct {
 	Value   int    `json:"value"`
 	Reason  string `json:"reason"`
 	LeftOut string `json:"left_out,omitempty" doc:"why the director does not set it"`
+
+	Momentary bool `json:"momentary,omitzero" doc:"although it is left out, the director sets it while it removes a UDP server"`
 }
 
 // Running returns an instance of a snapshot with the values that its director has derived.

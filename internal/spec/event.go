@@ -9,7 +9,7 @@ type Event struct {
 	// the desired state.
 	Revision uint64    `json:"revision" doc:"sequence number of the event, which increases by one, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
-	Type     EventType `json:"type" enum:"agent_started,spec_changed,change_rejected,state_changed,failover_requested,failover_begun,failover_ended,drain_begun,drain_ended,vip_drain_begun,vip_drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,move_undone,oddity_seen,drift_noticed,drift_repaired,events_lost"`
+	Type     EventType `json:"type" enum:"agent_started,spec_changed,change_rejected,state_changed,failover_requested,failover_begun,failover_ended,last_resort_begun,last_resort_ended,drain_begun,drain_ended,vip_drain_begun,vip_drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,move_undone,oddity_seen,drift_noticed,drift_repaired,events_lost"`
 	Kind     Kind      `json:"kind,omitempty" doc:"kind of the affected object"`
 	Name     string    `json:"name,omitempty" doc:"name of the object; for a real server, that of its virtual server; for agent_started, that of the director"`
 	Server   string    `json:"server,omitempty" doc:"address:port of the real server"`
@@ -18,7 +18,7 @@ type Event struct {
 
 	Edit   *EditSummary  `json:"edit,omitzero" doc:"spec_changed and change_rejected; omitted for the later objects of a very large write"`
 	Spec   *ObjectChange `json:"spec,omitzero" doc:"spec_changed"`
-	State  *StateChange  `json:"state,omitzero" doc:"state_changed"`
+	State  *StateChange  `json:"state,omitzero" doc:"state_changed; in last_resort_begun and last_resort_ended, from and to are the present state"`
 	Drain  *DrainState   `json:"drain,omitzero" doc:"drain_begun and drain_ended"`
 	Oddity *OddityEvent  `json:"oddity,omitzero" doc:"oddity_seen"`
 	Drift  *DriftEvent   `json:"drift,omitzero" doc:"drift_noticed and drift_repaired"`
@@ -43,6 +43,10 @@ const (
 	// on request, because the other router left, or because none took over.
 	EventFailoverBegun EventType = "failover_begun"
 	EventFailoverEnded EventType = "failover_ended"
+	// EventLastResortBegun and EventLastResortEnded: a failing check script drops the priority of a VRRP instance to 1 in place of a
+	// fault, and no longer does.
+	EventLastResortBegun EventType = "last_resort_begun"
+	EventLastResortEnded EventType = "last_resort_ended"
 	// EventDrainBegun and EventDrainEnded: a real server starts draining, and is then removed or returned to service.
 	EventDrainBegun EventType = "drain_begun"
 	EventDrainEnded EventType = "drain_ended"
@@ -98,6 +102,7 @@ type StateChange struct {
 
 	Unchecked     bool          `json:"unchecked,omitzero" doc:"a VRRP instance is in fault only because a check has no result yet; hooks are not notified"`
 	UncheckedFrom InstanceState `json:"unchecked_from,omitempty" enum:"initialize,backup" doc:"at the end of an unchecked fault: the state before it, which hooks receive as from"`
+	LastResort    bool          `json:"last_resort,omitzero" doc:"a failing check has dropped the priority of a VRRP instance to 1 in place of a fault"`
 }
 
 // OddityEvent describes a mismatch in another router's adverts.

@@ -41,6 +41,10 @@ func (e Event) describe() string {
 		return "deleted" + e.author()
 	case e.Spec != nil:
 		return "configured" + e.author()
+	case e.Type == EventLastResortBegun:
+		return "serving only as a last resort"
+	case e.Type == EventLastResortEnded:
+		return "no longer a last resort"
 	case e.State != nil:
 		return e.State.describe()
 	case e.Drain != nil && e.Type == EventDrainBegun:

@@ -228,6 +228,9 @@ func (v *VRRPInstance) Routes() []VirtualRoute {
 	return routes
 }
 
+// InMainTable reports whether a result of Routes applies without a policy rule.
+func (r VirtualRoute) InMainTable() bool { return r.Table == mainTable }
+
 // mainTable is RT_TABLE_MAIN (linux/rtnetlink.h).
 const mainTable = 254
 

@@ -43,7 +43,16 @@ func (v *VirtualServer) schedulesAtWeight0() string {
 
 // KeepsPlaces reports whether a real server has its place in the scheduler's table whatever its health, so that equal
 // clients reach equal servers through each director.
-func (v *VirtualServer) KeepsPlaces() bool { return v.Scheduler == "mh" && v.Fallback() }
+func (v *VirtualServer) KeepsPlaces() bool {
+	return v.Scheduler == "mh" && (v.Fallback() || v.BorrowsFallback())
+}
+
+// BorrowsFallback reports whether a hash without its fallback flag quiesces a failed server, and has the flag meanwhile. Only a
+// derived on_failure asks for that.
+func (v *VirtualServer) BorrowsFallback() bool { return v.OnFailure == Quiesce && v.NeedsFallback() }
+
+// NeedsFallback reports whether only its scheduler's fallback flag is missing for the service to quiesce a server.
+func (v *VirtualServer) NeedsFallback() bool { return v.CanQuiesce() && v.schedulesAtWeight0() != "" }
 
 // CanDrain reports whether weight 0 can keep new clients away from a server while its connections end by themselves. sh
 // and mh need their fallback flag for that, which the agent sets meanwhile. dh has none.
@@ -61,12 +70,17 @@ func (v *VirtualServer) cannotQuiesce() string {
 	return ""
 }
 
-// CanQuiesce reports whether weight 0 keeps all clients but persistent ones away from a server that fails.
-func (v *VirtualServer) CanQuiesce() bool { return v.cannotQuiesce() == "" }
+// CanQuiesce reports whether weight 0 keeps all clients but persistent ones away from a server that fails. sh and mh may have to
+// borrow their fallback flag for that.
+func (v *VirtualServer) CanQuiesce() bool { return v.CanDrain() && v.Protocol != UDP }
 
 // FailureAction returns the action for a failed real server of the service, and the reason.
 func (v *VirtualServer) FailureAction(server RealServer) (action FailureAction, reason string) {
-	why := v.cannotQuiesce()
+	var why string
+	if !v.BorrowsFallback() {
+		why = v.cannotQuiesce()
+	}
+
 	if why == "" && v.Persistence != nil && v.Resolve(server).OnFailure == "" {
 		// An explicit setting is accepted, because it works with net.ipv4.vs.expire_quiescent_template.
 		return Remove, "persistence keeps sending returning clients to a server with weight 0"

@@ -95,6 +95,7 @@ type Status struct {
 	CheckScripts   map[string]CheckScriptStatus   `json:"check_scripts"`
 	IPVSSettings   IPVSSettingsState              `json:"ipvs_settings" doc:"current settings of this host, managed or not"`
 	DerivedSysctls []DerivedSysctl                `json:"derived_sysctls,omitempty" doc:"kernel settings that recommended virtual servers need"`
+	Unforwarded    []UnforwardedServer            `json:"unforwarded,omitempty" doc:"for each address family, the first nat server whose responses this host does not forward"`
 	AnycastStatus
 	Hooks map[string]HookStatus `json:"hooks,omitempty" doc:"hooks that have had a notification since the agent started, by kind, object and name: vrrp_instance/web/pager"`
 	Drift []Drift               `json:"drift"`

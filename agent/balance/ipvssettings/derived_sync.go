@@ -13,6 +13,12 @@ import (
 // This file has the daemons of derived connection sync. Nobody has asked for them, so they give way to any other daemon, fail no
 // pass and are never drift. Their parameters identify them, so they need no entry in the ledger.
 
+const (
+	syncPorts = "net.ipv4.vs.sync_ports"
+	// syncVersion is that of the protocol that the agent reads.
+	syncVersion = 1
+)
+
 // DerivedDaemons is the state of those daemons. It is zero if they are not needed, and before the first attempt to start them.
 type DerivedDaemons struct {
 	Running bool
@@ -61,6 +67,12 @@ func (r *Reconciler) convergeDerived(ctx context.Context, needed bool, actual se
 		defer r.Trigger()
 	}
 
+	// The agent would discard every message.
+	version, hasVersion := actual.numbers[sysctlSyncVersion]
+	if needed && state.Obstacle == "" && hasVersion && version != syncVersion && !r.mayTuneSync(actual.numbers) {
+		state.Obstacle = fmt.Sprintf("%s is %d, and the agent cannot write it", sysctlSyncVersion.key(), version)
+	}
+
 	if needed && state.Obstacle == "" {
 		if err := r.startDerived(ctx, &current); err != nil {
 			state.Obstacle = "the kernel's sync daemons do not start: " + err.Error()
@@ -90,7 +102,29 @@ func obstacleToDerived(actual settings) string {
 }
 
 // startDerived starts those that are missing from running, and adds them.
+//
+// The kernel spreads its messages over as many ports as sync_ports specifies when the first daemon starts, and the agent reads one.
 func (r *Reconciler) startDerived(ctx context.Context, running *daemons) error {
+	isKnownToWork := r.DerivedDaemons().Running && running.master != nil && running.backup != nil
+	if isKnownToWork {
+		return nil
+	}
+
+	if ports, err := r.Machine.Sysctl(syncPorts); err == nil && ports > 1 {
+		if err := r.Machine.SetSysctl(syncPorts, 1); err != nil {
+			return fmt.Errorf("%s is %d, and the agent cannot write it: %w", syncPorts, ports, err)
+		}
+		defer func() {
+			if err := r.Machine.SetSysctl(syncPorts, ports); err != nil {
+				r.Log.Warn("cannot restore a sysctl", "name", syncPorts, "error", err)
+			}
+		}()
+
+		// Nothing shows how many ports the daemons of a previous agent use.
+		r.stopDerived(ctx, *running)
+		*running = daemons{}
+	}
+
 	master, backup := ipvs.LoopbackDaemons()
 
 	if running.backup == nil {
@@ -130,15 +164,28 @@ func (r *Reconciler) setDerived(state DerivedDaemons) {
 	}
 }
 
+// derivedSyncSysctls returns the sysctls with which the kernel reports every connection, in the format that the agent reads.
+func derivedSyncSysctls() numbers {
+	return numbers{
+		sysctlSyncRefresh: int(defaultRefresh / time.Second), sysctlSyncPeriod: 0,
+		sysctlSyncVersion: syncVersion, sysctlSyncPersistMode: 0,
+	}
+}
+
 // mayTuneSync reports whether the sysctls of the daemons can be written. A container often has them read-only, and sync then works
 // with the kernel's defaults.
 func (r *Reconciler) mayTuneSync(actual numbers) bool {
-	value, present := actual[sysctlSyncRefresh]
-	isTuned := value == int(defaultRefresh/time.Second) && actual[sysctlSyncPeriod] == 0
-	return present && (isTuned || r.Machine.SetSysctl(sysctlSyncRefresh.key(), value) == nil)
+	isTuned := true
+	for f, value := range derivedSyncSysctls() {
+		isTuned = isTuned && actual[f] == value
+	}
+
+	refresh, present := actual[sysctlSyncRefresh]
+	return present && (isTuned || r.writeSysctl(sysctlSyncRefresh, refresh) == nil)
 }
 
 // tunesDerivedSync reports whether a field of desired settings is set only for derived sync.
 func (s settings) tunesDerivedSync(f field) bool {
-	return s.tunedForDerivedSync && (f == sysctlSyncRefresh || f == sysctlSyncPeriod)
+	_, isForSync := derivedSyncSysctls()[f]
+	return s.tunedForDerivedSync && isForSync
 }

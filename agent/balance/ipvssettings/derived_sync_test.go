@@ -2,6 +2,7 @@ package ipvssettings
 
 import (
 	"context"
+	"slices"
 	"syscall"
 	"testing"
 
@@ -153,5 +154,58 @@ func TestDerivedSync_ExplicitSyncReplacesItAndBack(t *testing.T) {
 	b.resync()
 	if after := b.machine.String(); after != before {
 		t.Errorf("the host has\n%swant\n%s", after, before)
+	}
+}
+
+// portsAtStart records sync_ports when a daemon starts.
+type portsAtStart struct {
+	*ipvs.FakeSettings
+	bench *bench
+	seen  *[]int
+}
+
+func (k portsAtStart) StartDaemon(ctx context.Context, d ipvs.SyncDaemon) error {
+	*k.seen = append(*k.seen, k.bench.sysctl(syncPorts))
+	return k.FakeSettings.StartDaemon(ctx, d)
+}
+
+func TestDerivedSync_OverridesTheHostsTuningAndRestoresIt(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Repair)
+	b.setSysctl(syncPorts, 4)
+	b.setSysctl(sysctlSyncVersion.key(), 0)
+	b.setSysctl(sysctlSyncPersistMode.key(), 1)
+	before := b.machine.String()
+
+	// These daemons of a previous agent use four ports.
+	master, backup := ipvs.LoopbackDaemons()
+	b.kernel.Edit(func(s *ipvs.Settings) { s.Master, s.Backup = &master, &backup })
+
+	var ports []int
+	b.IPVS = portsAtStart{b.kernel, b, &ports}
+	b.resync()
+	b.resync()
+	b.wantDerived("needed", true, false)
+	b.wantSysctl(sysctlSyncVersion.key(), 1, "needed")
+	b.wantSysctl(sysctlSyncPersistMode.key(), 0, "needed")
+	if !slices.Equal(ports, []int{1, 1}) {
+		t.Errorf("the daemons have started with %v ports", ports)
+	}
+
+	b.needDerived(false)
+	b.resync()
+	if after := b.machine.String(); after != before {
+		t.Errorf("the host has\n%swant\n%s", after, before)
+	}
+}
+
+func TestDerivedSync_ReportsTuningThatItCannotOverride(t *testing.T) {
+	t.Parallel()
+	for key, value := range map[string]int{syncPorts: 4, sysctlSyncVersion.key(): 0} {
+		b := deriving(t, drift.Repair)
+		b.setSysctl(key, value)
+		b.Machine = readOnlyMachine{b.machine}
+		b.resync()
+		b.wantDerived(key, false, true)
 	}
 }

@@ -23,10 +23,11 @@ func (r *Reconciler) DerivedSysctls() []spec.DerivedSysctl {
 	return r.derivedSysctls
 }
 
-func (r *Reconciler) setDerivedSysctls(all []spec.DerivedSysctl) {
+func (r *Reconciler) setDerivedSysctls(all []spec.DerivedSysctl, derived numbers, o originals) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.derivedSysctls = all
+	r.derivesExpiry = derived[sysctlExpireNodestConn] > o[sysctlExpireNodestConn].Value
 }
 
 // ExpiresTemplates reports whether persistent clients leave a server with weight 0.
@@ -45,6 +46,16 @@ func (r *Reconciler) deriveSysctls(ctx context.Context, survey recommended.Surve
 	derived := numbers{}
 	var explained []spec.DerivedSysctl
 
+	willBeOn := func(f field) bool {
+		for _, n := range []numbers{configured, derived, restorable} {
+			if value, isSet := n[f]; isSet {
+				return value != 0
+			}
+		}
+		return actual[f] != 0
+	}
+
+	// expire_nodest_conn comes before conn_reuse_mode, which depends on it.
 	for _, s := range survey.IPVSSysctls() {
 		f := sysctls()[slices.IndexFunc(sysctls(), func(f field) bool { return f.key() == s.Name })]
 		if _, isConfigured := configured[f]; isConfigured {
@@ -58,8 +69,24 @@ func (r *Reconciler) deriveSysctls(ctx context.Context, survey recommended.Surve
 		}
 		isForFence := f == sysctlExpireNodestConn && survey.Fences()
 
+		if f == sysctlConnReuseMode {
+			// kube-proxy may have chosen a mode since.
+			if current != s.Value && r.MayShareIPVS() {
+				delete(restorable, f)
+			}
+
+			// That sysctl already takes a reused port off a server with weight 0.
+			if willBeOn(sysctlExpireNodestConn) {
+				continue
+			}
+			if willBeOn(sysctlConntrack) {
+				s.LeftOut = "conntrack is on, so every reused port would wait a second"
+			}
+		}
+
 		switch {
 		case s.LeftOut != "":
+			s.Momentary = f == sysctlExpireNodestConn && present && !r.MayShareIPVS() && r.writeSysctl(f, current) == nil
 		case !present:
 			s.LeftOut = "the agent cannot read it"
 		case !isForFence && r.MayShareIPVS():
@@ -73,7 +100,7 @@ func (r *Reconciler) deriveSysctls(ctx context.Context, survey recommended.Surve
 			}
 		case f == sysctlConnReuseMode && original != defaultConnReuseMode && original != s.Value:
 			s.LeftOut = fmt.Sprintf("the host has set it to %d", original)
-		case current != s.Value && r.Machine.SetSysctl(s.Name, current) != nil:
+		case current != s.Value && r.writeSysctl(f, current) != nil:
 			s.LeftOut = "the agent cannot write it"
 		default:
 			derived[f] = s.Value
@@ -103,12 +130,15 @@ func (r *Reconciler) convergeInterfaces(needed needs, o originals) (explained []
 	}
 
 	// A route may be missing only for the moment, and a service that is no longer recommended still has its clients.
-	if needed.translates {
-		return explained
+	// Forwarding on a bypassed interface only lets clients reach the servers directly.
+	isObsolete := map[field]bool{}
+	for _, iface := range needed.bypassed {
+		isObsolete[field(recommended.InterfaceSysctl(iface, recommended.Forwarding))] = true
 	}
 
 	for f, original := range o {
-		if f.isOfInterface() && !isNeeded[f] {
+		mayBeInUse := isNeeded[f] || needed.translates && !isObsolete[f]
+		if f.isOfInterface() && !mayBeInUse {
 			if err := r.restoreOnInterface(original); err != nil {
 				r.Log.Warn("cannot restore a sysctl; retrying", "name", original.Field, "error", err)
 			}

@@ -28,6 +28,8 @@ func NewFakeMachine() *FakeMachine {
 	m.sysctls[acceptRedirects] = 1
 	m.sysctls[sysctlConnReuseMode.key()] = 1
 	m.sysctls[sysctlSyncPeriod.key()] = 50
+	m.sysctls[sysctlSyncVersion.key()] = 1
+	m.sysctls[syncPorts] = 1
 	return m
 }
 

@@ -36,6 +36,9 @@ const (
 	// many packets.
 	sysctlSyncPeriod  field = "sysctls.sync_period"
 	sysctlSyncRefresh field = "sysctls.sync_refresh_period"
+
+	sysctlSyncVersion     field = "sysctls.sync_version"
+	sysctlSyncPersistMode field = "sysctls.sync_persist_mode"
 )
 
 const ipv6Forwarding = "net.ipv6.conf.all.forwarding"
@@ -46,6 +49,7 @@ func sysctls() []field {
 		sysctlExpireNodestConn, sysctlExpireQuiescentTemplate, sysctlConnReuseMode,
 		sysctlSloppyTCP, sysctlScheduleICMP, sysctlConntrack, sysctlIPForward, sysctlIPv6Forward, sysctlBackupOnly,
 		sysctlSyncPeriod, sysctlSyncRefresh, sysctlIPNonlocalBind, sysctlIPv6NonlocalBind, sysctlAcceptLocal,
+		sysctlSyncVersion, sysctlSyncPersistMode,
 	}
 }
 
@@ -91,7 +95,7 @@ func (f field) text(value int) string {
 	switch {
 	case strings.HasPrefix(string(f), "timeouts."):
 		return (time.Duration(value) * time.Second).String()
-	case f == sysctlConnReuseMode, f == sysctlSyncPeriod, f == sysctlSyncRefresh, value > 1:
+	case f == sysctlConnReuseMode, f == sysctlSyncPeriod, f == sysctlSyncRefresh, f == sysctlSyncVersion, value > 1:
 		return strconv.Itoa(value)
 	}
 	return strconv.FormatBool(value == 1)

@@ -35,10 +35,11 @@ type needs struct {
 	sourceNAT bool
 	// derivedSync asks for the daemons on the loopback interface, and syncTuning for their sysctls.
 	derivedSync, syncTuning bool
-	// survey and interfaces are for the derived sysctls. translates means that some virtual server has nat servers.
+	// survey and interfaces are for the derived sysctls. translates and bypassed are the results of Config.Translates.
 	survey     recommended.Survey
 	interfaces []spec.DerivedSysctl
 	translates bool
+	bypassed   []string
 }
 
 // implied returns the sysctls that other configuration requires. It omits those that are configured explicitly, and those
@@ -58,15 +59,19 @@ func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 		n[sysctlConntrack] = 1
 	}
 
-	if hasSync(v) || needed.syncTuning {
+	if hasSync(v) {
 		refresh := defaultRefresh
-		if hasSync(v) && v.ConnectionSync.Refresh != nil {
+		if v.ConnectionSync.Refresh != nil {
 			refresh = v.ConnectionSync.Refresh.Std()
 		}
 		n[sysctlSyncRefresh] = int(refresh / time.Second)
 
 		// The refresh period decides by itself only if the kernel does not count packets (ip_vs_sync_conn_needed).
 		n[sysctlSyncPeriod] = 0
+	}
+
+	if needed.syncTuning {
+		maps.Copy(n, derivedSyncSysctls())
 	}
 
 	configured := requested(v)

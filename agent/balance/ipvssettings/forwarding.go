@@ -1,7 +1,10 @@
 package ipvssettings
 
 import (
+	"slices"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -45,6 +48,20 @@ func (r *Reconciler) ForwardsFrom(family spec.Family, interfaces []string) bool 
 	return !isKnown && r.Forwards(family)
 }
 
+// OnlyAgentForwardsFrom reports whether these interfaces forward only because the agent has derived that.
+func (r *Reconciler) OnlyAgentForwardsFrom(family spec.Family, interfaces []string) bool {
+	if family != spec.IPv4 || r.Forwards(family) {
+		return false
+	}
+
+	own, _, _ := readOriginals(r.Ledger, r.Identity) // a pass reports the error
+	byHost := slices.DeleteFunc(slices.Clone(interfaces), func(name string) bool {
+		_, hasChanged := own[field(recommended.InterfaceSysctl(name, recommended.Forwarding))]
+		return hasChanged
+	})
+	return !r.ForwardsFrom(family, byHost)
+}
+
 // KeepsConntrack reports whether IPVS keeps the conntrack entries of new connections.
 func (r *Reconciler) KeepsConntrack() bool { return r.isOn(sysctlConntrack) }
 
@@ -52,7 +69,7 @@ func (r *Reconciler) KeepsConntrack() bool { return r.isOn(sysctlConntrack) }
 func (r *Reconciler) IsSloppy() bool { return r.isOn(sysctlSloppyTCP) }
 
 func (r *Reconciler) isOn(f field) bool {
-	value, err := r.Machine.Sysctl(f.key())
+	value, err := r.readSysctl(f)
 	return err == nil && value != 0
 }
 

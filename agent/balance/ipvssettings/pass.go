@@ -64,9 +64,10 @@ func (r *Reconciler) reconcile(ctx context.Context, e extent) error {
 
 // currentNeeds returns what the virtual servers require of the settings now.
 func (r *Reconciler) currentNeeds() needs {
+	translates, bypassed := r.Translates()
 	return needs{
 		followers: r.Followers(), anycast: r.Anycast(), sourceNAT: r.SourceNAT(), derivedSync: r.DerivedSync(),
-		survey: r.Survey(), interfaces: r.InterfaceSysctls(), translates: r.Translates(),
+		survey: r.Survey(), interfaces: r.InterfaceSysctls(), translates: translates, bypassed: bypassed,
 	}
 }
 
@@ -147,7 +148,7 @@ func (r *Reconciler) converge(
 	}
 
 	// A write of ip_forward overwrites the interfaces' settings, so these come last.
-	r.setDerivedSysctls(append(explained, r.convergeInterfaces(needed, originals)...))
+	r.setDerivedSysctls(append(explained, r.convergeInterfaces(needed, originals)...), derived, originals)
 
 	// Report the result, and drop the records of restored settings.
 	r.watch.Passed(always, differences(actual, desired), always)
@@ -202,7 +203,7 @@ func (r *Reconciler) read(ctx context.Context, v *spec.IPVSSettings) (settings, 
 		}
 
 		_, isConfigured := configured[f]
-		switch value, err := r.Machine.Sysctl(f.key()); {
+		switch value, err := r.readSysctl(f); {
 		case err == nil:
 			actual.numbers[f] = value
 		case errors.Is(err, fs.ErrPermission) && !isConfigured:

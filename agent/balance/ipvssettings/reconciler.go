@@ -52,10 +52,10 @@ type Config struct {
 	// SharesIPVS reports whether another program has IPVS services.
 	SharesIPVS func(context.Context) bool
 	// Survey and InterfaceSysctls return what recommended virtual servers need. Translates reports whether any virtual server has
-	// nat servers.
+	// nat servers, and which interfaces are known to lead to none of them.
 	Survey           func() recommended.Survey
 	InterfaceSysctls func() []spec.DerivedSysctl
-	Translates       func() bool
+	Translates       func() (hasServers bool, bypassed []string)
 	// MayShareIPVS is a SharesIPVS that does not block, and is true in doubt.
 	MayShareIPVS func() bool
 	// HasKubeProxy reports whether kube-proxy runs in IPVS mode.
@@ -91,7 +91,7 @@ func Standalone(kernel IPVS, machine Machine, roles Roles, ledger Ledger, log *s
 
 		Survey:           func() recommended.Survey { return recommended.Survey{} },
 		InterfaceSysctls: func() []spec.DerivedSysctl { return nil },
-		Translates:       func() bool { return false },
+		Translates:       func() (bool, []string) { return false, nil },
 		MayShareIPVS:     func() bool { return false },
 		HasKubeProxy:     func() bool { return false },
 		Passed:           func() {},
@@ -126,6 +126,9 @@ type Reconciler struct {
 	// the ledger.
 	failure, cleanupFailure drift.Failure
 
+	// expiry is held while expire_nodest_conn is read or written, or has a momentary value.
+	expiry longlock.Mutex
+
 	mu sync.Mutex
 	// desired is nil if no settings are configured. known is set by the first Set.
 	desired *spec.IPVSSettings
@@ -136,8 +139,9 @@ type Reconciler struct {
 	releasing bool
 	observed  observation
 	derived   DerivedDaemons
-	// derivedSysctls are those of the last pass.
+	// derivedSysctls are those of the last pass. derivesExpiry means that expire_nodest_conn is on only as one of them.
 	derivedSysctls []spec.DerivedSysctl
+	derivesExpiry  bool
 	// learned is when the backup daemon will have received all connections that carry traffic.
 	learned time.Time
 }

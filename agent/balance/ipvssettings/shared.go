@@ -83,7 +83,7 @@ func (r *Reconciler) trackImplicitConntrack(o originals, needed needs, actual, r
 // setSysctl writes a sysctl, and nothing else that the host's operator has chosen.
 func (r *Reconciler) setSysctl(f field, value int) error {
 	if f != sysctlIPForward {
-		return r.Machine.SetSysctl(f.key(), value)
+		return r.writeSysctl(f, value)
 	}
 
 	accepts, err := r.Machine.Sysctl(acceptRedirects)

@@ -69,7 +69,9 @@ func (r *Reconciler) Status(ctx context.Context) (spec.IPVSSettingsState, []spec
 
 	for _, f := range sysctls() {
 		// The sync period is only one of the two numbers of its sysctl, so it cannot be reported as that sysctl's value.
-		if value, present := o.actual.numbers[f]; present && f != sysctlSyncPeriod {
+		// The others are no setting of the resource.
+		isOmitted := f == sysctlSyncPeriod || f == sysctlSyncVersion || f == sysctlSyncPersistMode
+		if value, present := o.actual.numbers[f]; present && !isOmitted {
 			state.Sysctls[f.key()] = value
 		}
 	}

@@ -42,11 +42,12 @@ func newDirector(changes ...spec.Change) *director {
 	d := &director{state: st.State(changes...), onTrial: func() {}}
 	d.Verifier = Verifier{
 		Store: d, Checks: d, Services: d, Instances: d, Links: d, Log: slog.New(slog.DiscardHandler),
-		Unforwardable:   func(context.Context, spec.Desired) error { return nil },
-		AddressConflict: func(context.Context, spec.Desired) error { return nil },
-		Forwarding:      func(spec.Family, *spec.IPVSSettings) (bool, bool) { return true, true },
-		Dropped:         func(spec.Desired, string) string { return "" },
-		IsLocal:         func(a netip.Addr) bool { return a == st.VIP(11) },
+		Unforwardable:     func(context.Context, spec.Desired) error { return nil },
+		AddressConflict:   func(context.Context, spec.Desired) error { return nil },
+		ForwardsResponses: func(spec.Desired, string) bool { return true },
+		Forwarding:        func(spec.Family, *spec.IPVSSettings) (bool, bool) { return true, true },
+		Dropped:           func(spec.Desired, string) string { return "" },
+		IsLocal:           func(a netip.Addr) bool { return a == st.VIP(11) },
 	}
 	d.UnforwardableForClients = func(ctx context.Context, s spec.Desired) error { return d.Unforwardable(ctx, s) }
 	return d

@@ -57,12 +57,12 @@ func (v *Verifier) tryNAT(c change) error {
 	if !needsHostForwarding(c.to, c.name, family) || needsHostForwarding(c.from, c.name, family) {
 		return nil
 	}
-	if now, _ := v.Forwarding(family, nil); now {
+	if v.ForwardsResponses(c.to, c.name) {
 		return nil
 	}
 
-	why := fmt.Sprintf("nat needs IP forwarding, which is off. Set sysctls.%s = true in lvs_ipvs_settings, in an earlier "+
-		"apply or with depends_on", spec.ForwardingSysctl(family))
+	why := fmt.Sprintf("nat needs IP forwarding, which is off, or will be after a reboot. Set sysctls.%s = true in "+
+		"lvs_ipvs_settings, in an earlier apply or with depends_on", spec.ForwardingSysctl(family))
 	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, why)}
 }
 

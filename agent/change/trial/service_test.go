@@ -378,6 +378,7 @@ func TestForwardingPathIsVerified(t *testing.T) {
 	forwarding := func(is enabled) step {
 		return func(_ *testing.T, d *director) {
 			d.Forwarding = func(f spec.Family, _ *spec.IPVSSettings) (bool, bool) { return is.now, is.then && f == spec.IPv4 }
+			d.ForwardsResponses = func(spec.Desired, string) bool { return is.now }
 		}
 	}
 	firewall := func(_ *testing.T, d *director) {

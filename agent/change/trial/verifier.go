@@ -71,6 +71,8 @@ type Verifier struct {
 	AddressConflict func(context.Context, spec.Desired) error
 	// Forwarding reports whether the host forwards IP packets of a family now, and whether it would with these settings.
 	Forwarding func(spec.Family, *spec.IPVSSettings) (now, then bool)
+	// ForwardsResponses reports whether the host forwards the responses of all nat servers of a virtual server, also after a reboot.
+	ForwardsResponses func(d spec.Desired, service string) bool
 	// Dropped returns how the host's firewall would drop all connections of a virtual server in a state, or "".
 	Dropped func(d spec.Desired, service string) string
 	// IsLocal reports whether the host has an address.

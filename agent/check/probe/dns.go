@@ -41,6 +41,7 @@ func (p dnsProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	}
 
 	if got := response.Rcode; got != dns.StringToRcode[p.check.ExpectedRcode] {
+		notesOf(ctx).errorResponse.Store(true)
 		return fmt.Errorf("response code %s, want %s", rcode(got), p.check.ExpectedRcode)
 	}
 	return p.records(response)

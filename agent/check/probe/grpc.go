@@ -58,6 +58,7 @@ func (p grpcProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		return p.reason(ctx, connError.get(), err)
 	}
 	if s := response.GetStatus(); s != grpc_health_v1.HealthCheckResponse_SERVING {
+		notesOf(ctx).errorResponse.Store(true)
 		return fmt.Errorf("status %s, want SERVING", s)
 	}
 	return nil

@@ -91,6 +91,7 @@ func (p httpProbe) checkResponse(ctx context.Context, of spec.HTTPRequest, respo
 		if isPatroniStandby(of, response) {
 			return StandbyError{Reason: errors.New("standby: Patroni reports a replica")}
 		}
+		notesOf(ctx).errorResponse.Store(true)
 		notesOf(ctx).unexpected.Store(response.StatusCode < http.StatusInternalServerError)
 
 		failure := fmt.Errorf("status %d, want %s", response.StatusCode, spec.Join(of.ExpectedStatus, ", "))
@@ -104,7 +105,11 @@ func (p httpProbe) checkResponse(ctx context.Context, of spec.HTTPRequest, respo
 	}
 
 	if err := checkBody(ctx, of, responseBody(response)); err != nil {
-		notesOf(ctx).unexpected.Store(ctx.Err() == nil) // a body that times out is no response
+		// A body that times out is no response.
+		if ctx.Err() == nil {
+			notesOf(ctx).errorResponse.Store(true)
+			notesOf(ctx).unexpected.Store(true)
+		}
 		return err
 	}
 	return nil

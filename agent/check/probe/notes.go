@@ -36,6 +36,8 @@ type Findings struct {
 	Unauthorized bool
 	// Unexpected is set if an HTTP response has failed the check without being a server error.
 	Unexpected bool
+	// ErrorResponse is set if an HTTP, gRPC or DNS server has responded, and failed the check with that response.
+	ErrorResponse bool
 	// UnitMissing is set if systemd has no unit of the check's name.
 	UnitMissing bool
 
@@ -68,6 +70,7 @@ type Notes struct {
 	writeBlock                            atomic.Pointer[string]
 	expiry                                expiryTrace
 	unauthorized, unexpected, unitMissing atomic.Bool
+	errorResponse                         atomic.Bool
 }
 
 // NewNotes returns the notes for the round after the one with these findings.
@@ -94,6 +97,7 @@ func (n *Notes) Findings() Findings {
 		Expiry:          n.expiry.result(),
 		Unauthorized:    n.unauthorized.Load(),
 		Unexpected:      n.unexpected.Load(),
+		ErrorResponse:   n.errorResponse.Load(),
 		UnitMissing:     n.unitMissing.Load(),
 		distrusted:      n.distrusted.Load(),
 		galeraCommitted: n.galeraCommitted.Load(),

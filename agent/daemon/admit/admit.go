@@ -16,6 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -32,16 +33,17 @@ type Admitter struct {
 // NewVerifier returns the verifier for System.Verifier. flush returns when all commits are applied.
 func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
 	return &trial.Verifier{
-		Store:           flushingStore{a.Store, flush},
-		Checks:          a.Checker,
-		Services:        services{a.Balancer, a.Host},
-		Instances:       a.Engine,
-		Links:           a.Host.Links,
-		AddressConflict: a.Host.AddressConflict,
-		IsLocal:         a.Host.IsLocal,
-		Forwarding:      a.forwarding,
-		Dropped:         a.dropped,
-		Log:             a.Log,
+		Store:             flushingStore{a.Store, flush},
+		Checks:            a.Checker,
+		Services:          services{a.Balancer, a.Host},
+		Instances:         a.Engine,
+		Links:             a.Host.Links,
+		AddressConflict:   a.Host.AddressConflict,
+		IsLocal:           a.Host.IsLocal,
+		Forwarding:        a.forwarding,
+		ForwardsResponses: a.forwardsResponses,
+		Dropped:           a.dropped,
+		Log:               a.Log,
 		Unforwardable: func(ctx context.Context, d spec.Desired) error {
 			return a.Host.Unforwardable(ctx, d, a.Rules.OwnsConntrack())
 		},
@@ -183,6 +185,12 @@ func (a *Admitter) forwarding(family spec.Family, v *spec.IPVSSettings) (now, th
 		return true, true
 	}
 	return a.Settings.Forwarding(family, v)
+}
+
+func (a *Admitter) forwardsResponses(d spec.Desired, service string) bool {
+	forwardingFrom := a.ForwardingFrom(d)
+	isDropped := func(server netip.Addr) bool { return forwardingFrom(server) != system.ForwardingOn }
+	return !slices.ContainsFunc(recommended.NATServers(d, service), isDropped)
 }
 
 // dropped returns why the firewall would let no connection of a virtual server work, or "".

@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -82,8 +83,8 @@ func (a *Admitter) FirstServerWarnings(ctx context.Context, name string) spec.Wa
 // willForward reports whether the host forwards the responses of a server, or recently requested settings enable that.
 func (a *Admitter) willForward(d spec.Desired, service *spec.VirtualServer, server netip.Addr) bool {
 	family := service.AddressFamily()
-	forwardsNow := a.Settings.ForwardsFrom(family, a.Toward(d)(server))
-	if forwardsNow && recommended.DerivesForwarding(d, service) {
+	forwards := a.ForwardingFrom(d)(server) == system.ForwardingOn
+	if forwards && recommended.DerivesForwarding(d, service) {
 		return true
 	}
 
@@ -97,7 +98,7 @@ func (a *Admitter) willForward(d spec.Desired, service *spec.VirtualServer, serv
 	if now, then := a.Settings.Forwarding(family, d.IPVSSettings); now && !then {
 		return false
 	}
-	return forwardsNow
+	return forwards
 }
 
 // ignoredVIPWarnings probes some dr and tunnel servers of a service, and reports the first that does not serve the VIP.

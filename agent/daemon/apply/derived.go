@@ -54,9 +54,9 @@ func rederived(before, after derivedState) dirty {
 		}
 	}
 
-	// Apart from the virtual server itself, only this fact and anycast addresses matter, which make everything dirty.
-	if before.facts.ExpiresTemplates != after.facts.ExpiresTemplates {
-		for name := range after.values.Services {
+	// on_failure also depends on the sysctls. Any other value changes only with its virtual server, or when everything is dirty.
+	for name, v := range after.VirtualServers {
+		if was, existed := before.VirtualServers[name]; existed && was.OnFailure != v.OnFailure {
 			changed.services[name] = true
 		}
 	}
@@ -71,7 +71,7 @@ type sysctlNeeds struct {
 }
 
 // update takes in some virtual servers or, without names, all. It reports whether the sysctls have to change.
-func (n *sysctlNeeds) update(d spec.Desired, toward recommended.Toward, changed []string) (differs bool) {
+func (n *sysctlNeeds) update(d spec.Desired, routes recommended.Routes, changed []string) (differs bool) {
 	survey := recommended.SurveyOf(d)
 	differs = survey != n.survey
 
@@ -83,7 +83,7 @@ func (n *sysctlNeeds) update(d spec.Desired, toward recommended.Toward, changed 
 	}
 	n.survey = survey
 
-	for _, s := range recommended.InterfaceSysctls(d, toward) {
+	for _, s := range recommended.InterfaceSysctls(d, routes) {
 		differs = differs || !known[s.Name]
 		n.interfaces[s.Name] = true
 	}

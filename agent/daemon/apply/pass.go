@@ -112,7 +112,7 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 	// The rules and the sysctls come first: without its marks, a service's clients would reach the director's own sockets.
 	translated := s.Rules.Translates()
 	err := errors.Join(s.Rules.Set(d, changed...), s.Host.Links.AdmitServices(d))
-	if needsSysctls := a.sysctls.update(d, s.Toward(d), changed); needsSysctls || s.Rules.Translates() != translated {
+	if needsSysctls := a.sysctls.update(d, s.Routes(d), changed); needsSysctls || s.Rules.Translates() != translated {
 		a.syncSysctls()
 	}
 

@@ -84,6 +84,7 @@ type noNetwork struct{}
 func (noNetwork) Interfaces() (map[string]spec.NetworkInterface, error)   { return nil, nil }
 func (noNetwork) IsLocal(netip.Addr) bool                                 { return true }
 func (noNetwork) RouteProblem(netip.Addr, bool) link.RouteProblem         { return link.RouteProblem{} }
+func (noNetwork) RouteRank(netip.Addr) (bits, metric int)                 { return 0, 0 }
 func (noNetwork) InterfaceTo(netip.Addr) string                           { return "" }
 func (noNetwork) IgnoredVIPs(context.Context, spec.Desired) spec.Warnings { return nil }
 func (noNetwork) AddressConflict(context.Context, spec.Desired) error     { return nil }

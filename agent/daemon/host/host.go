@@ -33,6 +33,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -136,8 +137,7 @@ type Network interface {
 	IsLocal(netip.Addr) bool
 	// RouteProblem returns why IPVS cannot send to a real server.
 	RouteProblem(server netip.Addr, direct bool) link.RouteProblem
-	// InterfaceTo returns the interface of the route to a server, or "" if there is none or the server is this host.
-	InterfaceTo(server netip.Addr) string
+	recommended.HostRoutes
 	// Unforwardable, Unanswered and IgnoredVIPs are those of package forwarding, and AddressConflict is that of onlink.
 	// Unforwardable does not take the addresses in notClients for clients.
 	Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error
@@ -174,12 +174,6 @@ type Settings struct {
 	IPVS    ipvssettings.IPVS
 	Machine ipvssettings.Machine
 	BootID  string
-}
-
-// EndsConnections reports whether the kernel expires the connections of a removed real server.
-func (s Settings) EndsConnections() bool {
-	value, err := s.Machine.Sysctl("net.ipv4.vs.expire_nodest_conn")
-	return err == nil && value != 0
 }
 
 // Open returns the host that the configuration's dataplane selects.

@@ -195,6 +195,10 @@ func (n kernelNetwork) RouteProblem(server netip.Addr, direct bool) link.RoutePr
 
 func (n kernelNetwork) InterfaceTo(server netip.Addr) string { return n.routes.InterfaceTo(server) }
 
+func (n kernelNetwork) RouteRank(server netip.Addr) (bits, metric int) {
+	return n.routes.RouteRank(server)
+}
+
 func (kernelNetwork) Unforwardable(ctx context.Context, d spec.Desired, translating bool, notClients ...netip.Addr) error {
 	return forwarding.Director{Desired: d, Interfaces: currentInterfaces(), Translating: translating}.Unforwardable(ctx, notClients)
 }

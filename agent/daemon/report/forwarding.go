@@ -9,6 +9,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -137,7 +138,7 @@ func (v *serviceView) pathOf(name string) spec.Answer {
 	}
 
 	for at, server := range v.running.RealServers[name] {
-		if server.Method(&service) != spec.NAT || v.forwardsFrom(at.Addr()) || v.Host.IsLocal(at.Addr()) {
+		if server.Method(&service) != spec.NAT || v.forwardsFrom(at.Addr()) {
 			return path
 		}
 	}
@@ -158,15 +159,9 @@ func (v *serviceView) forwardsResponses(name string) bool {
 	return slices.ContainsFunc(servers, v.forwardsFrom)
 }
 
-// forwardsFrom reports whether the host forwards what arrives from a server.
+// forwardsFrom reports whether the host forwards what arrives from a server now.
 func (v *serviceView) forwardsFrom(server netip.Addr) bool {
-	family, interfaces := spec.FamilyOf(server), v.toward(server)
-	key := fmt.Sprint(family, interfaces)
-
-	if _, known := v.forwards[key]; !known {
-		v.forwards[key] = v.Settings.ForwardsFrom(family, interfaces)
-	}
-	return v.forwards[key]
+	return v.forwardingFrom(server) != system.ForwardingOff
 }
 
 // addFTPProblem reports a missing FTP helper.

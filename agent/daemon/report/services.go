@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
@@ -18,13 +18,11 @@ type serviceView struct {
 	*Reporter
 	stored, running spec.Desired
 	// host has the director's own addresses and its IPVS settings.
-	host     spec.Status
-	starting map[string]spec.Warning
-	states   func() map[string]spec.InstanceState
-	firewall func() (flows.Director, bool)
-	// forwards caches whether some interfaces forward an address family.
-	forwards map[string]bool
-	toward   recommended.Toward
+	host           spec.Status
+	starting       map[string]spec.Warning
+	states         func() map[string]spec.InstanceState
+	firewall       func() (flows.Director, bool)
+	forwardingFrom func(server netip.Addr) system.Forwarding
 	// present caches whether a VIP is on this host, or managed by the agent.
 	present map[netip.Addr]bool
 }
@@ -37,10 +35,9 @@ func (r *Reporter) newServiceView(host spec.Status) *serviceView {
 		host:     host,
 		starting: r.Verifier.StartupWarnings(time.Now()),
 		states:   sync.OnceValue(r.Engine.States),
-		forwards: map[string]bool{},
 		present:  map[netip.Addr]bool{},
 	}
-	v.toward = r.Toward(v.running)
+	v.forwardingFrom = r.ForwardingFrom(v.running)
 	v.firewall = sync.OnceValues(func() (flows.Director, bool) { return r.FirewallNeeds(v.running) })
 	return v
 }

@@ -74,6 +74,7 @@ func (r *Reporter) director(ctx context.Context, events spec.EventsStatus, table
 		DerivedSysctls: r.Settings.DerivedSysctls(),
 		RevertedDrift:  r.Reverted.Recent(time.Now()),
 	}
+	status.Unforwarded = r.unforwarded(status.DerivedSysctls)
 	status.BGPPeers, status.AnycastAddresses = r.Announcer.Status()
 	if missed := stored.MissedChanges(); len(missed) > 0 {
 		status.MissedChanges = missed

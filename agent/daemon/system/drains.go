@@ -1,6 +1,8 @@
 package system
 
 import (
+	"slices"
+
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/localservice"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp"
@@ -36,7 +38,7 @@ func (s *System) DrainFailure(instance string) drain.Failure {
 		return drain.Failure{Reason: reason, Demoted: true}
 	}
 
-	host := localservice.Host{Desired: d, Script: s.Checker.ScriptState, Service: s.Balancer.Service, Carrier: s.carrier}
+	host := s.trackedHost(d)
 	failure := s.serviceFailure(host, instance)
 	if failure.Demoted || failure.Stopped {
 		return failure
@@ -54,15 +56,38 @@ func (s *System) DrainFailure(instance string) drain.Failure {
 	return failure
 }
 
+// ReturnPriority implements drain.Config.ReturnPriority. Only a derived drain_timeout of 0s waits, because idle connections would
+// survive a short absence without it.
+func (s *System) ReturnPriority(instance string) int {
+	derived := s.Derived().Instances[instance]
+	if derived == nil || derived.DrainTimeout == nil || *derived.DrainTimeout != 0 {
+		return 0
+	}
+
+	// The successor of a primary is another primary, which is as good as a demotion.
+	member := s.trackedHost(s.Running()).Member(instance)
+	preempts, delay := member.Preemption()
+	if !preempts || delay.Std() >= drain.MaxStall || member.FollowsPrimary() {
+		return 0
+	}
+	return member.BestPriority()
+}
+
+func (s *System) trackedHost(d spec.Desired) localservice.Host {
+	return localservice.Host{Desired: d, Script: s.Checker.ScriptState, Service: s.Balancer.Service, Carrier: s.carrier}
+}
+
 func (s *System) serviceFailure(host localservice.Host, instance string) drain.Failure {
 	answer := host.Trackers(instance)
 	if answer.Verdict != spec.VerdictNo {
 		return drain.Failure{}
 	}
 
+	member := host.Member(instance)
 	return drain.Failure{
 		Reason:  answer.Detail,
-		Stopped: host.Member(instance).HasStopped(),
+		Errors:  slices.ContainsFunc(member.ProvingScripts(), s.Checker.GetsErrors),
+		Stopped: member.HasStopped(),
 		Demoted: answer.Reason == spec.ReasonStandby || s.tracksDemoted(host.Desired.VRRPInstances[instance]),
 	}
 }

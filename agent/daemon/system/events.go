@@ -63,6 +63,10 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 		return "failover started", level, nil
 	case spec.EventFailoverEnded:
 		return "failover ended", level, nil
+	case spec.EventLastResortBegun:
+		return "serving only as a last resort", slog.LevelWarn, nil
+	case spec.EventLastResortEnded:
+		return "no longer a last resort", level, nil
 	case spec.EventFailOpenBegun:
 		return "failing open", slog.LevelWarn, nil
 	case spec.EventFailOpenEnded:

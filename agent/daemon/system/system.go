@@ -179,29 +179,6 @@ func (s *System) HealthChanged(virtualServers ...string) {
 	s.Wake(ServersChanged, virtualServers...)
 }
 
-// Expiring implements balance.Config.Expiring. Since Linux 5.9, removing a server while expire_nodest_conn is on expires its
-// connections. A configuration that sets the sysctl is respected.
-func (s *System) Expiring(remove func()) {
-	const key = "net.ipv4.vs.expire_nodest_conn"
-	settings := s.Running().IPVSSettings
-	configured := settings != nil && settings.Sysctls != nil && settings.Sysctls.ExpireNodestConn != nil
-	if configured {
-		remove()
-		return
-	}
-
-	machine := s.Host.Settings.Machine
-	if err := machine.SetSysctl(key, 1); err == nil {
-		defer func() {
-			if err := machine.SetSysctl(key, 0); err != nil {
-				s.Log.Warn("cannot restore "+key, "error", err)
-			}
-			s.Wake(SysctlRestored)
-		}()
-	}
-	remove()
-}
-
 // PublishTable publishes the balancer's events.
 func (s *System) PublishTable(events ...spec.Event) {
 	s.Publish(events...)

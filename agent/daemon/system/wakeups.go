@@ -14,7 +14,6 @@ const (
 	FollowersChanged
 	SyncNeedChanged
 	SyncDaemonsChanged
-	SysctlRestored
 	SysctlNeedChanged
 	SettingsPassed
 	Reloaded
@@ -31,6 +30,7 @@ const (
 
 	InstanceChanged
 	InstanceElected
+	PriorityChanged
 	PreemptionAwaited
 	SuccessionChanged
 	AdvertsInDoubt
@@ -65,7 +65,6 @@ var wakeups = [causeCount][]sleeper{
 	FollowersChanged:   {settings},                                                       // backup_only depends on the services that follow an instance
 	SyncNeedChanged:    {settings},                                                       // derived sync needs its daemons, or no longer does
 	SyncDaemonsChanged: {derivedSync, snapshotCache},                                     // they have started, or have given way
-	SysctlRestored:     {settings},                                                       // a concurrent apply may have set it
 	SysctlNeedChanged:  {settings},                                                       // recommended services need other sysctls, or other programs' services are known
 	SettingsPassed:     {derivedValues},                                                  // on_failure depends on a sysctl
 	Reloaded:           {witnessRound, relayDoubt, settings, derivedSync, derivedValues}, // new credentials may let two holders without adverts read each other
@@ -84,6 +83,7 @@ var wakeups = [causeCount][]sleeper{
 	// VRRP and BGP change.
 	InstanceChanged:   {settings, presenceChecks, witnessRound, neighborRound},
 	InstanceElected:   {yielder, lineageReview},           // the VIPs may have come to the wrong director
+	PriorityChanged:   {snapshotCache, yielder},           // a director that has failed over does not preempt
 	PreemptionAwaited: {gate, neighborRound, derivedSync}, // the link may just have returned
 	SuccessionChanged: {arbiter},
 	AdvertsInDoubt:    {relayDoubt, neighborRound},

@@ -42,6 +42,8 @@ type director struct {
 	kill    func()
 
 	failure                    Failure
+	returnPriority             int
+	priority                   uint8
 	unreadable, hasNoInstances bool
 	forwardErr, keepErr        error
 	flushed                    func()
@@ -181,6 +183,10 @@ func (d *director) start() {
 			c.with(func() { running = c.running })
 			return running
 		},
+		ReturnPriority: func(string) (priority int) {
+			d.cluster.with(func() { priority = d.returnPriority })
+			return priority
+		},
 		Failure: func(string) (f Failure) {
 			c.with(func() { f = d.failure })
 			return f
@@ -214,7 +220,7 @@ func (d *director) election(context.Context) (spec.Election, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	s := spec.ElectionState{State: spec.InstanceBackup, Source: d.source, VIPs: []spec.ElectionVIP{{Address: vip.Addr()}}}
+	s := spec.ElectionState{State: spec.InstanceBackup, Priority: d.priority, Source: d.source, VIPs: []spec.ElectionVIP{{Address: vip.Addr()}}}
 	if c.holder != nil {
 		s.LastActive = c.holder.source
 	}

@@ -54,6 +54,9 @@ type Config struct {
 	// Addresses returns the addresses of this host that are not virtual.
 	Addresses func() []netip.Addr
 	Failure   func(instance string) Failure
+	// ReturnPriority is the priority with which an instance that does not drain would take its VIPs back within MaxStall. It is 0 if
+	// its clients must not wait for that.
+	ReturnPriority func(instance string) int
 	// Reannounce is the method of vrrp.Engine.
 	Reannounce func(instance string)
 
@@ -67,6 +70,8 @@ type Failure struct {
 	Reason string
 	// Stalled means that the service still runs, although its check or its link fails. So its connections may yet finish.
 	Stalled bool
+	// Errors means that a stalled service responds with errors, which its clients probably get too.
+	Errors bool
 	// Stopped means that the service is known not to run, so a return of the VIPs would save no connection.
 	Stopped bool
 	// Demoted means that its database must not accept another write, whether or not another director takes over.

@@ -26,9 +26,11 @@ type drain struct {
 	vacant bool
 	// objected is when the present run of objections began, or zero.
 	objected time.Time
-	// stalled is since when the service has failed while a successor serves, or zero.
-	stalled  time.Time
-	delivery delivery
+	// awaitsReturn means that the VIPs have left for a failure, and come back to their connections if that is short.
+	awaitsReturn bool
+	// stalled counts while the service fails and a successor serves, and erred while it also responds with errors.
+	stalled, erred streak
+	delivery       delivery
 	// stranded counts the connections from successors that were reset.
 	stranded int
 }
@@ -104,23 +106,28 @@ func (c *Coordinator) superviseDrain(r *router, v view) {
 
 	holder, hasHolder := v.holder()
 	d.vacant = !hasHolder && !v.hearsSuccessor() && r.age() >= settleTime
+	d.awaitsReturn = r.status.Connections > 0 && c.config.ReturnPriority(r.name) > int(holder.Priority)
 	r.status.Successor = cmp.Or(holder.director, r.status.Successor)
 	r.status.Deadline = r.moved.Add(r.timeout).Round(0)
 	abort := cmp.Or(d.judge(v, r.moved), d.judgeStall(v, failure))
 	expired := r.hasExpired(v, failure)
+
+	// Only the reset waits for the return. The address leaves as soon as it would have after that reset.
+	neighborsKnowSuccessor := r.kept.Sub(r.moved) >= announceTime
+	mustLeave := neighborsKnowSuccessor || d.awaitsReturn && holder.drain.Holds
 
 	switch {
 	case failure.Demoted:
 		c.reset(r, spec.VIPDrainAborted, d.obstacle)
 	case abort != "":
 		c.reset(r, spec.VIPDrainAborted, abort)
-	case r.status.Connections == 0 && r.kept.Sub(r.moved) >= announceTime:
+	case r.status.Connections == 0 && neighborsKnowSuccessor:
 		c.finish(r, spec.VIPDrain{Phase: spec.VIPDrained}, "no connection is left")
 	case expired && d.obstacle != "":
 		c.reset(r, spec.VIPDrainAborted, d.obstacle)
 	case expired:
 		c.reset(r, spec.VIPDrainTimedOut, "")
-	case d.obstacle != "" && r.kept.Sub(r.moved) >= announceTime:
+	case d.obstacle != "" && mustLeave:
 		c.release(r)
 	}
 }
@@ -134,7 +141,12 @@ func (r *router) hasExpired(v view, failure Failure) bool {
 	// Without a successor the clients have nowhere to reconnect, and their connections survive if the VIPs return.
 	_, hasHolder := v.holder()
 	resetHelps := hasHolder || v.hearsSuccessor() || failure.Stopped
-	return resetHelps && r.age() >= max(r.timeout, comebackTime)
+
+	patience := comebackTime
+	if r.drain.awaitsReturn {
+		patience = MaxStall
+	}
+	return resetHelps && r.age() >= max(r.timeout, patience)
 }
 
 // renewDrain extends the lease of the kept VIPs, and measures their traffic.

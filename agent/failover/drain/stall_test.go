@@ -70,3 +70,50 @@ func TestConnectionsOutlastTheTimeoutWithoutASuccessor(t *testing.T) {
 		})
 	}
 }
+
+func TestErrorsEndADrainSoonerThanTimeouts(t *testing.T) {
+	unavailable := Failure{Reason: "status 503", Stalled: true, Errors: true}
+
+	run(t, time.Hour, func(c *cluster) {
+		c.a.failsFor(0, stall)
+		c.move(c.b)
+		c.a.failsFor(6*time.Second, stall)
+		c.a.failsFor(4*time.Second, unavailable)
+		c.a.want(spec.VIPDraining, 0, "")
+
+		sleep(2 * time.Second)
+		c.a.want(spec.VIPDrainAborted, openConnections, unavailable.Reason)
+	})
+}
+
+func TestOnlyTheResetWaitsForTheReturnOfTheVIPs(t *testing.T) {
+	for name, test := range map[string]struct {
+		returnPriority int
+		then           func(*cluster)
+		phase          spec.VIPDrainPhase
+		reset          int
+	}{
+		"a short absence":    {150, func(c *cluster) { sleep(13 * time.Second); c.a.acquire(c.b.source) }, "", 0},
+		"a long one":         {150, func(*cluster) { sleep(MaxStall) }, spec.VIPDrainAborted, openConnections},
+		"a demotion":         {150, func(c *cluster) { c.a.failsFor(0, Failure{Reason: "replica", Demoted: true}) }, spec.VIPDrainAborted, openConnections},
+		"a better successor": {90, func(*cluster) {}, spec.VIPDrainAborted, openConnections},
+		"an explicit 0s":     {0, func(*cluster) {}, spec.VIPDrainAborted, openConnections},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, 0, func(c *cluster) {
+				c.with(func() { c.a.returnPriority, c.a.failure, c.b.priority = test.returnPriority, stall, 100 })
+				c.move(c.b)
+				sleep(announceTime / 2)
+				c.with(func() {
+					if c.a.isLocal() || c.b.to != nil {
+						c.Error("the former holder can still be reached")
+					}
+				})
+
+				test.then(c)
+				sleep(time.Second / 2)
+				c.a.want(test.phase, test.reset, "")
+			})
+		})
+	}
+}

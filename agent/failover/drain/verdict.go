@@ -10,8 +10,11 @@ import (
 // an election and a preemption at the default interval.
 const comebackTime = 10 * time.Second
 
-// maxStall is how long clients wait for a service that still runs. It outlasts a snapshot, a slow reload or a burst of load.
-const maxStall = 15 * time.Second
+// MaxStall is how long clients wait for a service that still runs. It outlasts a snapshot, a slow reload or a burst of load.
+const MaxStall = 15 * time.Second
+
+// maxErrors replaces MaxStall while the service responds with errors, because each further request then fails instead of waiting.
+const maxErrors = 5 * time.Second
 
 // objection is why packets do not seem to reach a former holder. The zero value means that nothing suggests that.
 type objection struct {
@@ -55,28 +58,45 @@ func (d *drain) judgeStall(v view, failure Failure) string {
 		successorServes = v.hearsSuccessor() // the clients must not hang because the API fails
 	}
 
-	switch {
-	case !failure.Stalled, !successorServes:
-		d.stalled = time.Time{}
-	case d.stalled.IsZero():
-		d.stalled = time.Now()
-	case time.Since(d.stalled) >= maxStall:
+	stalls := failure.Stalled && successorServes
+	stalledFor := d.stalled.observe(stalls)
+	erredFor := d.erred.observe(stalls && failure.Errors)
+	if stalledFor >= MaxStall || erredFor >= maxErrors {
 		return failure.Reason
 	}
 	return ""
 }
 
+// streak measures for how long a condition has been true without a break.
+type streak struct{ since time.Time }
+
+func (s *streak) observe(isTrue bool) time.Duration {
+	if !isTrue {
+		s.since = time.Time{}
+		return 0
+	}
+
+	if s.since.IsZero() {
+		s.since = time.Now()
+	}
+	return time.Since(s.since)
+}
+
 // objectToWaiting judges a drain with an obstacle, which waits only while the VIPs may come right back.
 func (d *drain) objectToWaiting(v view) objection {
 	holder, found := v.holder()
+	hasSuccessor := found || v.hearsSuccessor()
+
 	switch {
 	case d.confirmed:
 		return objection{reason: d.obstacle}
+	case d.awaitsReturn && hasSuccessor:
+		return objection{d.obstacle, MaxStall}
 	case holder.drain.Unplanned:
 		return objection{d.obstacle, comebackTime}
 	case holder.drain.Holds:
 		return objection{reason: d.obstacle}
-	case found, v.hearsSuccessor():
+	case hasSuccessor:
 		return objection{d.obstacle, announceTime}
 	}
 	return objection{}

@@ -36,7 +36,7 @@ func (f facts) caseOf(q question, partner rules.Standing) rules.Case {
 	} else {
 		c.Holder, c.Candidate = own, partner
 		c.SinceElection, c.HoldDown = q.elapsed, yieldsFrom
-		c.Unsynced = f.unsyncedPeers()
+		c.Unsynced, c.HasWeakened = f.unsyncedPeers(), f.terms.hasWeakened(q.object)
 	}
 
 	if q.object.Kind == spec.KindVRRPInstance {

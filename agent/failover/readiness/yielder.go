@@ -57,6 +57,7 @@ type Yielder struct {
 	// The rest belongs to Run. outdated means that the last round found a missed change.
 	streaks  streaks
 	backlogs backlogs
+	terms    terms
 	outdated bool
 	servers  int
 	// resigned is that of facts, and suspended has the instances whose failover resumes when a successor recovers.
@@ -139,12 +140,13 @@ func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 	subjects := slices.Collect(maps.Keys(objects))
 	f := y.Polled.untilSuccessors(subjects).facts(ctx)
 	f.lasted = func(c condition) time.Duration { return y.streaks.observe(c, began) }
-	f.holdDowns, f.resigned = &y.Gate.holdDowns, y.resigned
+	f.holdDowns, f.resigned, f.terms = &y.Gate.holdDowns, y.resigned, y.terms
 	f.lagging = y.backlogs.measure(ctx, f, f.unhurried(objects), y.Gate.Scripts)
 
 	freshFacts := sync.OnceValue(func() facts {
 		fresh := y.Gate.untilSuccessors(subjects).facts(ctx)
 		fresh.lasted, fresh.holdDowns, fresh.resigned, fresh.lagging = f.lasted, f.holdDowns, f.resigned, f.lagging
+		fresh.terms = f.terms
 		return fresh
 	})
 
@@ -204,14 +206,15 @@ func (y *Yielder) objectsToCompare(ctx context.Context, rechecks bool) map[spec.
 	}
 
 	own := y.Polled.Self(ctx)
-	y.servers = own.Servers()
+	y.servers, y.terms = own.Servers(), y.terms.next(own, objects)
 	if rechecks {
 		return objects
 	}
 
 	troubled := serving.Troubled(own)
 	maps.DeleteFunc(objects, func(object spec.Subject, sinceElection time.Duration) bool {
-		settled := sinceElection >= rules.ElectionWindow && !isAway(own, object) && !seeksSuccessor(own, object) && !y.isRecalled(object)
+		mayFail := seeksSuccessor(own, object) || y.terms.hasWeakened(object)
+		settled := sinceElection >= rules.ElectionWindow && !isAway(own, object) && !mayFail && !y.isRecalled(object)
 		return settled && !slices.ContainsFunc(serving.VIPsOf(own, object), troubled)
 	})
 	return objects

@@ -37,7 +37,11 @@ type serverRoute struct {
 	viaRouter int
 	// link is the index of the outgoing interface, or 0 if there is none or the server is this host.
 	link int
+	// rank is nil until RouteRank needs it.
+	rank *routeRank
 }
+
+type routeRank struct{ bits, metric int }
 
 // vrfSubnet is a subnet of an interface in a VRF.
 type vrfSubnet struct {
@@ -87,6 +91,30 @@ func (s *ServerRoutes) InterfaceTo(server netip.Addr) string {
 		}
 	}
 	return s.names[index]
+}
+
+// RouteRank returns the prefix length and the metric of the route to a server. If they are unknown, it ranks as a default route.
+func (s *ServerRoutes) RouteRank(server netip.Addr) (bits, metric int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	route := s.lookUp(server)
+	if route.link == 0 {
+		return 0, 0
+	}
+
+	if route.rank == nil {
+		route.rank = &routeRank{}
+		found, _ := s.handle.RouteGetWithOptions(server.AsSlice(), &netlink.RouteGetOptions{FIBMatch: true})
+		if len(found) > 0 && found[0].Dst != nil {
+			route.rank.bits, _ = found[0].Dst.Mask.Size()
+		}
+		if len(found) > 0 {
+			route.rank.metric = found[0].Priority
+		}
+		s.routes[server] = route
+	}
+	return route.rank.bits, route.rank.metric
 }
 
 func (s *ServerRoutes) lookUp(server netip.Addr) (route serverRoute) {

@@ -17,6 +17,8 @@ type Facts struct {
 	CanDrain bool
 	// ExpiresTemplates means that net.ipv4.vs.expire_quiescent_template is on.
 	ExpiresTemplates bool
+	// HostExpiresConnections means that the host's operator or another program has turned net.ipv4.vs.expire_nodest_conn on.
+	HostExpiresConnections bool
 	// Addresses are its own, without the VIPs.
 	Addresses []netip.Addr
 }

@@ -128,10 +128,14 @@ func TestService(t *testing.T) {
 		"remove":          {web(nat, `"on_failure":"remove"`), "open; template"},
 		"a server's":      {st.With(web(nat), st.Server(1, `"on_failure":"remove"`)), "open; template"},
 		"UDP":             {web(nat, `"protocol":"udp"`), "open; nodest template"},
-		"mh":              {web(nat, `"scheduler":"mh"`, `"scheduler_flags":["mh-fallback"]`), "open; template"},
+		"mh":              {web(nat, `"scheduler":"mh"`, `"scheduler_flags":["mh-fallback"]`), "open; nodest template"},
+		"mh alone":        {web(nat, `"scheduler":"mh"`), "open quiesce; nodest template"},
+		"sh":              {web(nat, `"scheduler":"sh"`), "open quiesce; nodest template"},
+		"dh":              {web(nat, `"scheduler":"dh"`), "open; template"},
+		"anycast with mh": {st.With(web(`"scheduler":"mh"`), st.Anycast("any", 100)), "vip; template reuse"},
 		"anycast":         {st.With(web(), st.Anycast("any", 100)), "vip; template reuse"},
 		"persistence":     {web(nat, persistent), "open quiesce; nodest template"},
-		"with sh":         {web(nat, persistent, `"scheduler":"sh"`), "open; template"},
+		"with sh":         {web(nat, persistent, `"scheduler":"sh"`), "open quiesce; nodest template"},
 		"a local sorry":   {web(nat, `"sorry_server":{"address":"127.0.0.1","port":80}`), "dr; nodest template"},
 		"a plain neighbor": {st.With(web(nat), spec.Change{Kind: spec.KindVirtualServer, Key: "other", Value: st.Service(`"port":81`)}),
 			"open;"},
@@ -168,30 +172,51 @@ func TestService(t *testing.T) {
 	}
 }
 
-func TestPersistenceQuiescesOnlyWhileTemplatesExpire(t *testing.T) {
-	t.Parallel()
-	running, _ := recommended.Derive(st.State(st.Web(on, `"persistence":{}`)), recommended.Facts{})
+func settings(options string) spec.Change {
+	return spec.Change{Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: st.Decode[spec.IPVSSettings](options)}
+}
 
-	v := running.VirtualServers["web"]
-	if action, _ := v.FailureAction(spec.RealServer{}); action != spec.Remove {
-		t.Errorf("a failed server gets %s", action)
+func TestQuiesceIsDerivedOnlyWhereClientsGain(t *testing.T) {
+	t.Parallel()
+	const persistent, hash = `"persistence":{}`, `"scheduler":"sh"`
+	expiry := func(value string) spec.Change { return settings(`"sysctls":{"expire_nodest_conn":` + value + `}`) }
+	follower := spec.Change{Kind: spec.KindVirtualServer, Key: "other", Value: st.Service(`"port":81`, `"follow":"vi"`)}
+	usual, hostExpires := recommended.Usual(), recommended.Facts{ExpiresTemplates: true, HostExpiresConnections: true}
+
+	for name, tt := range map[string]struct {
+		desired spec.Desired
+		facts   recommended.Facts
+		want    spec.FailureAction
+	}{
+		"persistence":                 {st.State(st.Web(on, persistent)), usual, spec.Quiesce},
+		"templates do not expire":     {st.State(st.Web(on, persistent)), recommended.Facts{}, spec.Remove},
+		"a hash needs no templates":   {st.State(st.Web(on, hash)), recommended.Facts{}, spec.Quiesce},
+		"a plain hash":                {st.State(st.Web(hash)), usual, spec.Remove},
+		"a removal resets":            {st.State(st.Web(on, persistent), expiry("true")), usual, spec.Remove},
+		"it resets those of a hash":   {st.State(st.Web(on, hash), expiry("true")), usual, spec.Remove},
+		"the host makes it reset":     {st.State(st.Web(on, persistent)), hostExpires, spec.Remove},
+		"follow makes it reset":       {st.State(st.Web(on, persistent), follower), usual, spec.Remove},
+		"the settings outrank a host": {st.State(st.Web(on, persistent), expiry("false")), hostExpires, spec.Quiesce},
+	} {
+		running, _ := recommended.Derive(tt.desired, tt.facts)
+
+		v := running.VirtualServers["web"]
+		if action, _ := v.FailureAction(spec.RealServer{}); action != tt.want {
+			t.Errorf("%s: a failed server gets %s, want %s", name, action, tt.want)
+		}
 	}
 }
 
 func TestInterfaceSysctls(t *testing.T) {
 	t.Parallel()
 	const nat = `"forwarding_method":"nat"`
-	twoArmed := func(a netip.Addr) []string {
-		return []string{map[bool]string{true: "eth0", false: "eth1.5"}[a == st.VIP(100)]}
-	}
-	oneArmed := func(netip.Addr) []string { return []string{"eth0"} }
-	noForwarding := spec.Change{
-		Kind: spec.KindIPVSSettings, Key: spec.IPVSSettingsKey, Value: st.Decode[spec.IPVSSettings](`"sysctls":{"ip_forward":false}`),
-	}
+	twoArmed := hostRoutes{{"10.0.0.0/24", "eth1.5", 0}}
+	oneArmed := hostRoutes{{"0.0.0.0/0", "eth0", 0}}
+	noForwarding := settings(`"sysctls":{"ip_forward":false}`)
 
 	for name, tt := range map[string]struct {
 		desired spec.Desired
-		toward  recommended.Toward
+		host    hostRoutes
 		want    string
 	}{
 		"two-armed":  {st.State(st.Web(on, nat)), twoArmed, "[eth1/5.forwarding=1]"},
@@ -202,7 +227,7 @@ func TestInterfaceSysctls(t *testing.T) {
 		"refused":    {st.State(st.Web(on, nat), noForwarding), twoArmed, "[]"},
 	} {
 		var got []string
-		for _, s := range recommended.InterfaceSysctls(tt.desired, tt.toward) {
+		for _, s := range recommended.InterfaceSysctls(tt.desired, recommended.RoutesOf(tt.desired, tt.host)) {
 			got = append(got, fmt.Sprintf("%s=%d", strings.TrimPrefix(s.Name, "net.ipv4.conf."), s.Value))
 		}
 		if fmt.Sprint(got) != tt.want {

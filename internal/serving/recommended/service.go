@@ -27,6 +27,8 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 	}
 
+	resets := resetsWithoutDefaults(d, facts)
+
 	all := map[string]*spec.DerivedService{}
 	for name, v := range d.VirtualServers {
 		if !v.Recommended {
@@ -34,15 +36,55 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 
 		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
-		if derived := deriveService(&v, mayBeAnycast || causesFault[name], facts); len(derived.Reasons) > 0 {
+		derived := deriveService(&v, mayBeAnycast || causesFault[name])
+
+		// Anycast directors must agree on the fallback flag at every moment, so it stays the operator's decision.
+		sharesHash := mayBeAnycast && v.NeedsFallback()
+		if reason := reasonToQuiesce(&v, facts); reason != "" && !resets && !sharesHash {
+			derived.OnFailure, derived.Reasons["/on_failure"] = spec.Quiesce, reason
+		}
+
+		if len(derived.Reasons) > 0 {
 			all[name] = &derived
 		}
 	}
 	return all
 }
 
+// resetsWithoutDefaults reports whether expire_nodest_conn would be on without any derived value. Removing a failed server then
+// makes its clients reconnect, whereas weight 0 would leave them on it.
+func resetsWithoutDefaults(d spec.Desired, facts Facts) bool {
+	if explicit := sysctlsOf(d).ExpireNodestConn; explicit != nil {
+		return *explicit
+	}
+
+	// Without multicast sync, a service with follow needs the sysctl.
+	if hasSync := d.IPVSSettings != nil && d.IPVSSettings.ConnectionSync != nil; !hasSync {
+		for _, v := range d.VirtualServers {
+			if v.Follow != "" {
+				return true
+			}
+		}
+	}
+	return facts.HostExpiresConnections
+}
+
+// reasonToQuiesce returns why a service that would remove a failed server can give it weight 0 instead, or "".
+func reasonToQuiesce(v *spec.VirtualServer, facts Facts) string {
+	action, _ := v.FailureAction(spec.RealServer{})
+	switch {
+	case action == spec.Quiesce, v.OnFailure != "", !v.CanQuiesce():
+		return ""
+	case v.Persistence == nil:
+		return "the scheduler's fallback flag moves new clients, so open connections can finish"
+	case facts.ExpiresTemplates:
+		return "expire_quiescent_template moves persistent clients, so open connections can finish"
+	}
+	return ""
+}
+
 // deriveService takes withdrawsVIP for a service whose failure is meant to take its VIP off the director.
-func deriveService(v *spec.VirtualServer, withdrawsVIP bool, facts Facts) spec.DerivedService {
+func deriveService(v *spec.VirtualServer, withdrawsVIP bool) spec.DerivedService {
 	derived := spec.DerivedService{Reasons: spec.Reasons{}}
 
 	probes := ProbesOf(v, netip.AddrPort{}, spec.RealServer{})
@@ -60,11 +102,6 @@ func deriveService(v *spec.VirtualServer, withdrawsVIP bool, facts Facts) spec.D
 	if !hasPlan && (v.HealthCheck == nil || MayFailOpen(v, spec.RealServer{})) && !v.Fences(spec.RealServer{}) {
 		derived.FailOpen = true
 		derived.Reasons["/fail_open"] = "a health page that moves or is slow on all servers would stop the service"
-	}
-
-	if v.Persistence != nil && v.OnFailure == "" && v.CanQuiesce() && facts.ExpiresTemplates {
-		derived.OnFailure = spec.Quiesce
-		derived.Reasons["/on_failure"] = "expire_quiescent_template moves persistent clients, so open connections can finish"
 	}
 
 	if v.TranslatesToLoopback() {

@@ -20,7 +20,7 @@ const (
 type Survey struct {
 	// recommended means that some virtual server is, and plain that some is not.
 	recommended, plain bool
-	anycast, maglev    bool
+	anycast            bool
 	// removes means that a failed TCP server leaves the table without being fenced.
 	removes bool
 	// The rest concerns the servers of recommended virtual servers.
@@ -39,7 +39,6 @@ func SurveyOf(d spec.Desired) (s Survey) {
 
 	s.anycast = len(d.AnycastAddresses) > 0
 	for name, v := range d.VirtualServers {
-		s.maglev = s.maglev || v.Scheduler == "mh"
 		s.add(&v, spec.RealServer{})
 
 		for _, server := range d.RealServers[name] {
@@ -82,8 +81,8 @@ func (s Survey) IPVSSysctls() []spec.DerivedSysctl {
 	switch {
 	case s.Fences():
 		nodest.LeftOut, nodest.Reason = "", "a fence resets the clients of a failed server"
-	case s.anycast, s.maglev:
-		nodest.LeftOut = "with anycast or mh, it would end connections while the servers are reordered"
+	case s.anycast:
+		nodest.LeftOut = "with anycast, it could end connections while the servers are reordered"
 	case s.removes:
 		nodest.LeftOut = "a failed TCP server is removed, so a short failure would end its idle connections"
 	}
@@ -107,15 +106,20 @@ func DerivesForwarding(d spec.Desired, v *spec.VirtualServer) bool {
 	return v.Recommended && v.AddressFamily() == spec.IPv4 && !isRefused
 }
 
-// Toward returns the interfaces on which the responses of a server arrive, or will once the director is active.
-type Toward func(server netip.Addr) []string
+// Forwarding is the setting of an interface that lets the host forward what arrives on it.
+const Forwarding = "forwarding"
+
+// InterfaceSysctl returns the name of an interface's IPv4 setting, as sysctl(8) writes it.
+func InterfaceSysctl(iface, setting string) string {
+	return "net.ipv4.conf." + strings.ReplaceAll(iface, ".", "/") + "." + setting
+}
 
 // InterfaceSysctls returns the sysctls that the IPv4 nat servers of some virtual servers need. Forwarding is enabled only on the
 // interfaces toward them, because ip_forward would also let clients reach them directly.
-func InterfaceSysctls(d spec.Desired, toward Toward) []spec.DerivedSysctl {
+func InterfaceSysctls(d spec.Desired, routes Routes) []spec.DerivedSysctl {
 	all := map[string]spec.DerivedSysctl{}
 	add := func(iface, setting string, value int, reason string) {
-		name := "net.ipv4.conf." + strings.ReplaceAll(iface, ".", "/") + "." + setting // as sysctl(8) writes it
+		name := InterfaceSysctl(iface, setting)
 		all[name] = spec.DerivedSysctl{Name: name, Value: value, Reason: reason}
 	}
 
@@ -126,7 +130,7 @@ func InterfaceSysctls(d spec.Desired, toward Toward) []spec.DerivedSysctl {
 
 		interfaces := map[string]bool{}
 		for _, server := range NATServers(d, name) {
-			for _, iface := range toward(server) {
+			for _, iface := range routes.Toward(server) {
 				interfaces[iface] = true
 			}
 		}
@@ -134,12 +138,12 @@ func InterfaceSysctls(d spec.Desired, toward Toward) []spec.DerivedSysctl {
 		// With source NAT, a server responds to the director's own address, which no redirect can change.
 		var clientSide []string
 		if len(interfaces) > 0 && v.SourceNAT == nil && v.Address.IsValid() {
-			clientSide = toward(v.Address)
+			clientSide = routes.Toward(v.Address)
 		}
 
 		for iface := range interfaces {
 			if DerivesForwarding(d, &v) {
-				add(iface, "forwarding", 1, "the responses of nat servers arrive on this interface")
+				add(iface, Forwarding, 1, "the responses of nat servers arrive on this interface")
 			}
 
 			// The kernel sends redirects if either of the two settings is on.

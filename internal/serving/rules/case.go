@@ -32,6 +32,8 @@ type Case struct {
 	HoldDown time.Time
 	// HasResigned means that the holder has already resigned for its present failure.
 	HasResigned bool
+	// HasWeakened means that the holder's trackers have lowered its priority since its election.
+	HasWeakened bool
 
 	// Unsynced is why the candidate lacks the open connections, and Incomplete why it may lack services that it is about to get.
 	Unsynced, Incomplete string

@@ -220,5 +220,5 @@ func (c Case) ruling() spec.Ruling {
 
 // isPreferredTo is false for a database in another role, since its VIPs follow the role and not the priority.
 func (s Standing) isPreferredTo(holder Standing) bool {
-	return s.bestPriority() > holder.bestPriority() && !s.Status.IsStandby()
+	return s.BestPriority() > holder.BestPriority() && !s.Status.IsStandby()
 }

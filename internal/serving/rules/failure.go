@@ -36,6 +36,8 @@ func (c Case) Grounds() spec.Rule {
 		return failure.rule
 	case c.Holder.failsAgain():
 		return spec.RuleUndo
+	case c.weightsOverrideFailover():
+		return spec.RuleTracker
 	case c.Cause == Yield && c.outdated().rule != "":
 		return spec.RuleOutdated
 	}

@@ -15,6 +15,12 @@ func (m Member) provingTrackers() (scripts, others []string) {
 	return spec.ProvingTrackers(m.group(), script)
 }
 
+// ProvingScripts returns the check scripts that prove the member's service.
+func (m Member) ProvingScripts() []string {
+	scripts, _ := m.provingTrackers()
+	return scripts
+}
+
 // serviceFailure returns how badly the trackers that prove the service fail.
 func (m Member) serviceFailure() harm {
 	reason := m.Status.LocalService.Reason

@@ -45,8 +45,8 @@ func memberOf(s *spec.Snapshot, name string, v spec.VRRPInstance) (_ Member, fou
 // group returns the instances that move together with the member's, as they run.
 func (m Member) group() []spec.VRRPInstance { return serving.RunningGroup(m.Director, m.Object) }
 
-// bestPriority returns the effective priority with all trackers in the member's favor.
-func (m Member) bestPriority() int {
+// BestPriority returns the effective priority with all trackers in the member's favor.
+func (m Member) BestPriority() int {
 	best := spec.OwnerPriority - 1
 	for _, v := range m.group() {
 		priority := v.Priority
@@ -61,8 +61,8 @@ func (m Member) bestPriority() int {
 	return best
 }
 
-// preemption returns whether the member preempts, and after which delay. A sync group waits for all of its instances.
-func (m Member) preemption() (preempts bool, delay spec.Duration) {
+// Preemption returns whether the member preempts, and after which delay. A sync group waits for all of its instances.
+func (m Member) Preemption() (preempts bool, delay spec.Duration) {
 	preempts = true
 	for _, v := range m.group() {
 		preempts, delay = preempts && v.Preempt, max(delay, v.PreemptDelay)
@@ -70,8 +70,8 @@ func (m Member) preemption() (preempts bool, delay spec.Duration) {
 	return preempts, delay
 }
 
-// lostPriority returns how much priority the member's trackers cost it.
-func (m Member) lostPriority() int { return max(m.bestPriority()-m.Status.EffectivePriority, 0) }
+// LostPriority returns how much priority the member's trackers cost it.
+func (m Member) LostPriority() int { return max(m.BestPriority()-m.Status.EffectivePriority, 0) }
 
 // failsUnlike reports whether a tracker counts against the member but not against the other one. A tracker that fails
 // on both is no reason to move the VIPs.
@@ -86,7 +86,19 @@ func (m Member) failsUnlike(other Member) bool {
 		}
 	}
 
-	return m.lostPriority() > other.lostPriority()
+	return m.LostPriority() > other.LostPriority()
+}
+
+// hasScriptAboutToFail reports whether the last run of a tracked script has failed, although that does not count yet.
+func (m Member) hasScriptAboutToFail() bool {
+	for _, v := range m.group() {
+		for name := range v.TrackScripts {
+			if m.Director.CheckScripts[name].Status.IsAboutToFail() {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // failsAgain reports whether a member holds the VIPs after a failed takeover, and its witness still cannot connect.

@@ -88,7 +88,7 @@ func (c Case) candidateIsNotFullyReady() Decision {
 }
 
 func (c Case) candidateHasFailedOver() Decision {
-	if !c.Candidate.Status.Failover {
+	if !c.Candidate.Status.Failover || c.weightsOverrideFailover() {
 		return next
 	}
 	return stay("it has failed over on request").endedBy(c.Candidate.undoFailover())

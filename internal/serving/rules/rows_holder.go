@@ -86,6 +86,10 @@ func (c Case) isReturn() bool {
 
 // holderFailsTracker keeps readiness from protecting a holder that the operator's weights have voted out.
 func (c Case) holderFailsTracker() Decision {
+	if c.Cause == Yield {
+		return c.yieldInPlaceOfPreemption()
+	}
+
 	holder, candidate := c.Holder, c.Candidate
 	fails := holder.failsUnlike(candidate.Member)
 
@@ -93,7 +97,7 @@ func (c Case) holderFailsTracker() Decision {
 		fails = fails && !c.losesService()
 	} else if !holder.isAnycast() && candidate.record() == "" {
 		// A preferred holder can be preempted only because it has lost priority, even if its snapshot does not show that yet.
-		fails = fails || holder.bestPriority() >= candidate.bestPriority()
+		fails = fails || holder.BestPriority() >= candidate.BestPriority()
 	}
 	if !fails {
 		return next
@@ -103,6 +107,31 @@ func (c Case) holderFailsTracker() Decision {
 	d := move("a tracked check counts against the active director")
 	d.Urgent = candidate.Outdated == ""
 	return d
+}
+
+// yieldInPlaceOfPreemption first gives the candidate time to notice a failure that they share.
+func (c Case) yieldInPlaceOfPreemption() Decision {
+	if !c.weightsOverrideFailover() {
+		return next
+	}
+
+	_, delay := c.Candidate.Preemption()
+	detail := "a tracker has lowered this director's priority, and not that of director " + c.Candidate.Name
+	return move(detail).urgently().after(max(FillPause, delay.Std()) - c.Lasted).endedBy(c.Holder.listTrackers())
+}
+
+// weightsOverrideFailover reports whether only its failover keeps the candidate from preempting a holder whose tracker has failed,
+// such as a link. The operator has accepted what already failed at the takeover, but nothing that fails later.
+func (c Case) weightsOverrideFailover() bool {
+	holder, candidate := c.Holder, c.Candidate
+	if c.Cause != Yield || !c.HasWeakened || !candidate.Status.Failover {
+		return false
+	}
+
+	preempts, _ := candidate.Preemption()
+	outranks := candidate.Status.EffectivePriority > holder.Status.EffectivePriority
+	doesBetter := holder.LostPriority() > candidate.LostPriority() && !candidate.hasScriptAboutToFail()
+	return preempts && outranks && doesBetter && !c.losesService()
 }
 
 func (c Case) moveIsRequested() Decision {
@@ -125,14 +154,14 @@ func (c Case) priorityDecides() Decision {
 	holder, candidate := c.Holder, c.Candidate
 	own, theirs := candidate.Status.EffectivePriority, holder.Status.EffectivePriority
 	comparison := fmt.Sprintf("%d, and the active director's is %d", own, theirs)
-	preempts, delay := candidate.preemption()
+	preempts, delay := candidate.Preemption()
 
 	switch {
 	case c.Cause == Preemption:
 		return move("")
 	case c.Cause == Yield && failsService(holder.Member) && failsService(candidate.Member):
 		return stay("its service fails too").endedBy(candidate.repair())
-	case own <= theirs && candidate.lostPriority() > 0:
+	case own <= theirs && candidate.LostPriority() > 0:
 		return stay("its tracked checks lower its priority to " + comparison).endedBy(candidate.listTrackers())
 	case own <= theirs:
 		return stay("its priority is " + comparison + c.despiteFailure()).endedByFailover(holder)

@@ -69,7 +69,7 @@ func (c Case) yieldBlindly() Decision {
 	}
 
 	// If no router takes over, the hook runs again and begins the restart anew. A weight has already offered the VIPs.
-	hasOffered := own.Spec.Preempt && own.lostPriority() > 0
+	hasOffered := own.Spec.Preempt && own.LostPriority() > 0
 	if restart, _ := own.unfinishedRestart(); restart != "" && hasOffered {
 		return wait(restart).endedBy(own.repair())
 	}

@@ -59,7 +59,7 @@ var table = []row{
 	// The operator's weights decide, unless the candidate is away or worse.
 	{spec.RuleFailedOver, automatic | inquiry, Case.candidateHasFailedOver},
 	{spec.RuleWorse, always, Case.candidateIsWorse},
-	{spec.RuleTracker, Preemption | Failover | Shutdown, Case.holderFailsTracker},
+	{spec.RuleTracker, Preemption | Yield | Failover | Shutdown, Case.holderFailsTracker},
 	{spec.RuleUnproven, Failover | Resumption, Case.candidateFailsUnprovenScript},
 
 	// The holder serves, so a move must cost no traffic.

@@ -279,7 +279,8 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 					"`dh` scheduler, with `sh` or `mh` without the fallback flag, over UDP (existing flows stay on the server), " +
 					"or with `persistence` (known clients return to it). There, the default is `remove` and `quiesce` is " +
 					"rejected, although the `expire_quiescent_template` sysctl allows it with `persistence`. `recommended` " +
-					"turns that on, and then defaults to `quiesce` there. A real server can override this setting.",
+					"[defaults to `quiesce`](../guides/ipvs.md#failed-servers) with `persistence`, `sh` and `mh` too. A real server can " +
+					"override this setting.",
 			},
 			"drain_timeout": attribute.Duration(d.DrainTimeout, "How long a real server that you remove from the configuration "+
 				"stays in the IPVS table with weight 0, so that its connections can finish: `0s` (remove immediately) to `24h`. "+
