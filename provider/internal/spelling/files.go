@@ -74,7 +74,7 @@ func (f Files) resolve(path string) string {
 	return filepath.Join(f.Dir, path)
 }
 
-// read parses the files of a module, with the override files last. It fails unless it understands all of them, because any
+// read parses the files of a module, with the override files last. It fails unless it can parse all of them, because any
 // file can override an argument or read a name.
 func (f Files) read(dir string) (_ []*file, ok bool) {
 	names, ok := f.list(dir)
@@ -150,11 +150,12 @@ func splitExtension(name string) (stem, extension string) {
 type file struct {
 	overrides bool
 	blocks    []*block
-	// sources has the source address of each provider in required_providers, by its local name.
+	// sources has the source address of each provider in required_providers, by its local name. A source that is
+	// not constant is computedSource.
 	sources map[string]string
 }
 
-// fileSchema has the top-level blocks of the language.
+// fileSchema has the top-level blocks whose labels are known. The languages have others, and keep adding more.
 var fileSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "terraform"},
 	{Type: "locals"},
@@ -183,12 +184,12 @@ func parse(path string, text []byte) (_ *file, ok bool) {
 	if diags.HasErrors() {
 		return nil, false
 	}
-	content, diags := parsed.Body.Content(fileSchema)
+	content, rest, diags := parsed.Body.PartialContent(fileSchema)
 	if diags.HasErrors() {
 		return nil, false
 	}
 
-	f := &file{sources: map[string]string{}}
+	f := &file{blocks: []*block{otherBlocks(rest)}, sources: map[string]string{}}
 	for _, written := range content.Blocks {
 		b, ok := newBlock(written.Type, written.Labels, written.Body)
 		if !ok {
@@ -200,4 +201,21 @@ func parse(path string, text []byte) (_ *file, ok bool) {
 		}
 	}
 	return f, true
+}
+
+// otherBlocks combines the blocks that fileSchema lacks. Their meaning is unknown, so they read whatever they refer to.
+func otherBlocks(rest hcl.Body) *block {
+	other := &block{}
+	if native, isNative := rest.(*hclsyntax.Body); isNative {
+		other.addNested(slices.DeleteFunc(slices.Clone(native.Blocks), func(b *hclsyntax.Block) bool {
+			return slices.ContainsFunc(fileSchema.Blocks, func(known hcl.BlockHeaderSchema) bool { return known.Type == b.Type })
+		}))
+		return other
+	}
+
+	attributes, _ := rest.JustAttributes()
+	for _, a := range attributes {
+		other.nested = append(other.nested, a.Expr)
+	}
+	return other
 }

@@ -97,11 +97,14 @@ func (s *search) attributeTypes(m *module, b *block) map[string]tftypes.Type {
 	case "resource":
 		schema = s.schemas.ResourceSchemas[b.labels[0]]
 	}
-	if schema == nil || m.sourceOf(b.providerName()) != s.source {
+	if schema == nil {
 		return nil
 	}
 
 	object, _ := schema.ValueType().(tftypes.Object)
+	if !s.isOurs(m, b, object.AttributeTypes) {
+		return nil
+	}
 	return object.AttributeTypes
 }
 

@@ -193,7 +193,10 @@ func TestOnlyTheFilesThatTheProgramLoadsCount(t *testing.T) {
 	t.Parallel()
 	inJSON := func(check string) string { return `{"resource": {"lvs_service": {"web": {"check": ` + check + `}}}}` }
 	sources := func(text string) string { return "terraform {\nrequired_providers {\n" + text + "\n}\n}\n" }
-	const theirs = `lvs = { source = "acme/lvs" }`
+	const (
+		theirs   = `lvs = { source = "acme/lvs" }`
+		computed = `lvs = { source = "${var.registry}/lvs-director/lvs" }`
+	)
 
 	// want is for Terraform, OpenTofu and an unknown program.
 	same := func(names string) [3]string { return [3]string{names, names, names} }
@@ -201,25 +204,37 @@ func TestOnlyTheFilesThatTheProgramLoadsCount(t *testing.T) {
 		files tree
 		want  [3]string
 	}{
-		"no files":            {tree{}, same("")},
-		"ignored files":       {tree{".main.tf": checking(typo), "main.tf~": checking(typo), "a.tf/main.tf": checking(typo)}, same("")},
-		"syntax error":        {tree{"main.tf": checking(typo), "override.tf": "resource {"}, same("")},
-		"overridden":          {tree{"main.tf": checking(typo), "a_override.tf": checking(correct)}, same("")},
-		"override has it":     {tree{"main.tf": checking(correct), "override.tf": checking(typo)}, same("pth")},
-		"last override":       {tree{"main.tf": checking(correct), "a_override.tf": checking(typo), "b_override.tf.json": inJSON("null")}, same("")},
-		"other argument":      {tree{"main.tf": checking(typo), "override.tf": service(`name = "a"`)}, same("pth")},
-		"overridden local":    {tree{"main.tf": locals("c = "+typo) + checking("local.c"), "a_override.tf": locals("c = {}")}, same("")},
-		"other alias":         {tree{"main.tf": `provider "lvs" { directors = { a = { url = 1 } } }`, "override.tf": "provider \"lvs\" {\nalias = \"b\"\ndirectors = {}\n}"}, same("url")},
-		"JSON":                {tree{"main.tf.json": inJSON(`{"//": "a comment", "http": {"pth": "/"}}`)}, same("pth")},
-		"JSON template":       {tree{"main.tf.json": inJSON(`"${local.c}"`), "locals.tf": locals("c = " + typo)}, same("pth")},
-		"JSON computed key":   {tree{"main.tf.json": inJSON(`{"${var.kind}": {}}`)}, same("")},
-		"JSON reader":         {tree{"main.tf": locals("c = { team = 1 }") + checking("local.c"), "o.tf.json": `{"output": {"o": {"value": ["a ${local.c.team}"]}}}`}, same("")},
-		"only for OpenTofu":   {tree{"main.tofu": checking(typo)}, [3]string{"", "pth", ""}},
-		"replaced by .tofu":   {tree{"main.tf": checking(typo), "main.tofu": checking(correct)}, [3]string{"pth", "", ""}},
-		"overridden by .tofu": {tree{"main.tf": checking(typo), "override.tofu.json": inJSON("{}")}, [3]string{"pth", "", ""}},
-		"private registry":    {tree{"main.tf": checking(typo), "versions.tf": sources(theirs)}, same("pth")},
-		"namesake":            {tree{"main.tf": checking(typo), "versions.tf": sources(theirs + "\nlb = { source = \"lvs-director/lvs\" }")}, same("")},
-		"other local name":    {tree{"main.tf": service("provider = lb.b", "check = "+typo), "versions.tf": sources(`lb = { source = "example.com/lvs-director/lvs" }`)}, same("pth")},
+		"no files":                {tree{}, same("")},
+		"ignored files":           {tree{".main.tf": checking(typo), "main.tf~": checking(typo), "a.tf/main.tf": checking(typo)}, same("")},
+		"syntax error":            {tree{"main.tf": checking(typo), "override.tf": "resource {"}, same("")},
+		"overridden":              {tree{"main.tf": checking(typo), "a_override.tf": checking(correct)}, same("")},
+		"override has it":         {tree{"main.tf": checking(correct), "override.tf": checking(typo)}, same("pth")},
+		"last override":           {tree{"main.tf": checking(correct), "a_override.tf": checking(typo), "b_override.tf.json": inJSON("null")}, same("")},
+		"other argument":          {tree{"main.tf": checking(typo), "override.tf": service(`name = "a"`)}, same("pth")},
+		"overridden local":        {tree{"main.tf": locals("c = "+typo) + checking("local.c"), "a_override.tf": locals("c = {}")}, same("")},
+		"other alias":             {tree{"main.tf": `provider "lvs" { directors = { a = { url = 1 } } }`, "override.tf": "provider \"lvs\" {\nalias = \"b\"\ndirectors = {}\n}"}, same("url")},
+		"JSON":                    {tree{"main.tf.json": inJSON(`{"//": "a comment", "http": {"pth": "/"}}`)}, same("pth")},
+		"JSON template":           {tree{"main.tf.json": inJSON(`"${local.c}"`), "locals.tf": locals("c = " + typo)}, same("pth")},
+		"JSON computed key":       {tree{"main.tf.json": inJSON(`{"${var.kind}": {}}`)}, same("")},
+		"JSON reader":             {tree{"main.tf": locals("c = { team = 1 }") + checking("local.c"), "o.tf.json": `{"output": {"o": {"value": ["a ${local.c.team}"]}}}`}, same("")},
+		"only for OpenTofu":       {tree{"main.tofu": checking(typo)}, [3]string{"", "pth", ""}},
+		"replaced by .tofu":       {tree{"main.tf": checking(typo), "main.tofu": checking(correct)}, [3]string{"pth", "", ""}},
+		"overridden by .tofu":     {tree{"main.tf": checking(typo), "override.tofu.json": inJSON("{}")}, [3]string{"pth", "", ""}},
+		"private registry":        {tree{"main.tf": checking(typo), "versions.tf": sources(theirs)}, same("pth")},
+		"namesake":                {tree{"main.tf": checking(typo), "versions.tf": sources(theirs + "\nlb = { source = \"lvs-director/lvs\" }")}, same("")},
+		"computed source":         {tree{"main.tf": checking(typo), "versions.tf": sources(computed)}, same("pth")},
+		"computed in JSON":        {tree{"main.tf": checking(typo), "versions.tf": "", "v.tf.json": `{"terraform": {"required_providers": {"lvs": {"source": "${var.source}"}}}}`}, same("pth")},
+		"computed version":        {tree{"main.tf": checking(typo), "versions.tf": sources(`lvs = { source = "lvs-director/lvs", version = var.v }`)}, same("pth")},
+		"computed in a module":    {tree{"main.tf": call("m", ""), "m/main.tf": checking(typo), "m/versions.tf": sources(computed)}, same("pth")},
+		"computed namesake":       {tree{"main.tf": checking(typo), "versions.tf": sources(computed + "\nlb = { source = \"lvs-director/lvs\" }")}, same("")},
+		"computed provider":       {tree{"main.tf": "provider \"lb\" {\nalias = \"b\"\ndirectors = { a = { url = 1 } }\n}", "versions.tf": sources("lb = { source = local.source }")}, same("url")},
+		"computed other provider": {tree{"main.tf": "provider \"films\" {\nyear = 1\ndirectors = { a = { url = 1 } }\n}", "versions.tf": sources("films = { source = local.source }")}, same("")},
+		"language block":          {tree{"main.tf": checking(typo), "language.tofu": "language {\ncompatible_with { opentofu = \">= 1.12\" }\n}"}, [3]string{"pth", "pth", ""}},
+		"unknown block":           {tree{"main.tf": checking(typo) + `symbols "lib" { source = "./lib" }`}, same("pth")},
+		"unknown block in JSON":   {tree{"main.tf": checking(typo), "a.tf.json": `{"language": {"compatible_with": {"opentofu": ">= 1.12"}}}`}, same("pth")},
+		"unknown reader":          {tree{"main.tf": locals("c = { team = 1, ttl = 1 }") + checking("local.c") + `future "a" { for_each = local.c.team }`}, same("ttl")},
+		"unknown reader in JSON":  {tree{"main.tf": locals("c = { team = 1, ttl = 1 }") + checking("local.c"), "a.tf.json": `{"future": {"a": {"b": "${local.c.team}"}}}`}, same("ttl")},
+		"other local name":        {tree{"main.tf": service("provider = lb.b", "check = "+typo), "versions.tf": sources(`lb = { source = "example.com/lvs-director/lvs" }`)}, same("pth")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
