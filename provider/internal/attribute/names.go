@@ -36,9 +36,14 @@ func NoSuchName[V any](name string, attributes map[string]V) string {
 	return message
 }
 
-// IntendedName returns the attribute of which a name is probably a misspelling, or "".
+// IntendedName returns the attribute of which a name is the former name or probably a misspelling, or "".
 func IntendedName[V any](name string, attributes map[string]V) (intended string) {
 	name = strings.ToLower(name)
+	former, isFormerName := renamed[name]
+	if _, hasReplacement := attributes[former.replacement]; isFormerName && hasReplacement {
+		return former.replacement
+	}
+
 	best := 0
 	for _, valid := range slices.Sorted(maps.Keys(attributes)) {
 		// Two edits turn a short name into another word, unless they only swap letters.
