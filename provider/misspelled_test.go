@@ -98,6 +98,29 @@ func TestMisspelledNameFailsTheTestsOfAModule(t *testing.T) {
 	})
 }
 
+func TestTypedVariableMayDropANameThatIsNoMisspelling(t *testing.T) {
+	withEachTool(t, func(t *testing.T, w workspace, tool string) {
+		if err := os.Mkdir(filepath.Join(w.dir, "web"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		w.write(t, "web/main.tf", `terraform {
+  required_providers { lvs = { source = "lvs-director/lvs" } }
+}
+variable "http" { type = object({ path = optional(string), port = optional(number) }) }
+`+strings.Replace(serviceWithPath("web", 80, "path"), `{ path = "/healthz" }`, "var.http", 1))
+		call := func(input string) {
+			w.write(t, "web.tf", "module \"web\" {\n  source = \"./web\"\n  http   = "+input+"\n}\n")
+		}
+
+		call(`{ path = "/healthz", zone = "a", ports = [22, 80] }`)
+		w.wantExit(t, 0, tool, "get")
+		w.wantExit(t, 0, tool, "plan")
+
+		call(`{ pth = "/healthz", zone = "a", ports = [22, 80] }`)
+		wantPhrases(t, w.wantExit(t, 1, tool, "plan"), `web.tf line 3: module.web.var.http: there is no attribute "pth"`)
+	})
+}
+
 func TestMisspelledNameInTheProviderBlockIsRejected(t *testing.T) {
 	withEachTool(t, func(t *testing.T, w workspace, tool string) {
 		w.write(t, "data.tf", `data "lvs_directors" "all" {}`)

@@ -104,10 +104,14 @@ func (b *block) providerName() string {
 		reference = instance.Collection
 	}
 	traversal, diags := hcl.AbsTraversalForExpr(reference)
-	if diags.HasErrors() {
-		return ""
+	if !diags.HasErrors() {
+		return traversal.RootName()
 	}
-	return traversal.RootName()
+
+	// In JSON, a reference with a computed index is only text.
+	text, _ := constantString(reference)
+	name, _, _ := strings.Cut(text, ".")
+	return name
 }
 
 // constantString returns the value of an expression that is a string and refers to nothing.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/ext/typeexpr"
+	"github.com/zclconf/go-cty/cty"
 )
 
 // module is one call of a module, or the root module, with its override files applied.
@@ -82,7 +83,7 @@ func (m *module) scopeOf(b *block) scope {
 
 	in := scope{module: m}
 	if collection, repeats := b.arguments["for_each"]; repeats {
-		in = in.with("each", objectOf(member{&name{text: "value"}, in.trace(collection).elements()}))
+		in = in.with("each", objectOf(member{&name{text: "value"}, union(in.trace(collection).elements()...)}))
 	}
 	m.scopes[b] = in
 	return in
@@ -94,27 +95,45 @@ func (m *module) local(name string) *value {
 
 func (m *module) variable(name string) *value {
 	return m.once("var."+name, func() *value {
-		// The root module's variables can be set in many ways, so not even a default is certain.
 		declaration := m.byAddress["variable."+name]
-		if declaration == nil || m.caller == nil {
+		if declaration == nil {
 			return nil
 		}
 
 		v := scope{module: m}.trace(declaration.arguments["default"])
-		if argument, isSet := m.call.arguments[name]; isSet {
+		if m.caller == nil {
+			v = v.form() // the root module's variables can be set in many ways, so not even a default is certain
+		} else if argument, isSet := m.call.arguments[name]; isSet {
 			v = m.caller.scopeOf(m.call).trace(argument)
 		}
 
-		constraint, isTyped := declaration.arguments["type"]
-		if !isTyped {
-			return v
-		}
-		of, _, diags := typeexpr.TypeConstraintWithDefaults(constraint)
-		if diags.HasErrors() {
+		of, isKnown := declaredType(declaration)
+		if !isKnown {
 			return v.readAll()
 		}
-		return v.convert(m.prefix()+"var."+name, of)
+		if m.caller == nil && of != cty.DynamicPseudoType {
+			return outline(of)
+		}
+		return conversions{}.convert(m.prefix()+"var."+name, v, of)
 	})
+}
+
+// declaredType returns the type of a variable. It fails for a type that is defined elsewhere, as OpenTofu allows.
+func declaredType(variable *block) (_ cty.Type, ok bool) {
+	constraint, isTyped := variable.arguments["type"]
+	if !isTyped {
+		return cty.DynamicPseudoType, true
+	}
+
+	// Terraform still accepts these without an element type.
+	switch hcl.ExprAsKeyword(constraint) {
+	case "list":
+		return cty.List(cty.DynamicPseudoType), true
+	case "map":
+		return cty.Map(cty.DynamicPseudoType), true
+	}
+	of, _, diags := typeexpr.TypeConstraintWithDefaults(constraint)
+	return of, !diags.HasErrors()
 }
 
 func (m *module) once(reference string, trace func() *value) *value {

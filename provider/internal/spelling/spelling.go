@@ -40,7 +40,7 @@ func (m Mistake) String() string {
 // Find returns the mistakes of a configuration, ordered by file and line. It finds none in files that it cannot read.
 func Find(files Files, schemas *tfprotov6.GetProviderSchemaResponse) []Mistake {
 	modules := files.load()
-	s := search{schemas: schemas, source: ownSource(modules)}
+	s := search{schemas: schemas, source: ownSource(modules), checked: map[*value][]tftypes.Type{}}
 	for _, m := range modules {
 		for name := range m.locals {
 			m.local(name) // even an unused one needs the names that it refers to
@@ -66,6 +66,8 @@ type search struct {
 	// source is this provider's source address in the configuration.
 	source  string
 	dropped []Mistake
+	// checked has the types with which each value has been compared. A name is reported only once, so once is enough.
+	checked map[*value][]tftypes.Type
 }
 
 // visit passes each argument of a block to its consumer: an attribute of this provider, or something that may read all of it.
@@ -110,9 +112,11 @@ func (s *search) attributeTypes(m *module, b *block) map[string]tftypes.Type {
 
 // check compares a value with the type of the attribute at a path. site has the block and the top-level attribute.
 func (s *search) check(site Mistake, path string, v *value, of tftypes.Type) {
-	if v == nil {
+	if v == nil || slices.ContainsFunc(s.checked[v], of.Equal) {
 		return
 	}
+	s.checked[v] = append(s.checked[v], of)
+
 	for _, lost := range v.lost {
 		site.name, site.problem = lost.name, lost.problem
 		s.dropped = append(s.dropped, site)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -50,6 +51,7 @@ const (
 
 	typo    = `{ http = { pth = "/" } }`
 	correct = `{ http = { path = "/" } }`
+	typed   = `type = object({ http = optional(object({ path = optional(string) })) })`
 )
 
 // tree has the text of each file by its path.
@@ -110,34 +112,35 @@ func TestNamesAreFollowedThroughExpressions(t *testing.T) {
 	t.Parallel()
 	shared := locals(`c = { tcp = {}, team = "shop" }`) + checking("local.c")
 	for name, c := range map[string]struct{ text, want string }{
-		"correct":             {checking(`{ interval = "1s", http = { path = "/", headers = { Any = "x" } } }`), ""},
-		"written in place":    {checking(`{ intrval = "1s", http = { "pth" = "/" } }`), "intrval pth"},
-		"map and list":        {service(`members = { d1 = { prio = 1 } }`, `routes = [{ gateway = "a" }, { via = "b" }]`), "prio via"},
-		"dynamic attribute":   {service(`servers = { a = { anything = 1 } }`), ""},
-		"provider block":      {`provider "lvs" { directors = { d1 = { url = "x" } } }`, "url"},
-		"conditional":         {checking(`var.on ? (` + typo + `) : { tcp = { prt = 1 } }`), "pth prt"},
-		"for":                 {service(`members = { for n in var.names : n => { prio = 1 } if n != "" }`), "prio"},
-		"merge and concat":    {service(`check = merge(var.c, `+typo+`)`, `routes = concat(var.r, [{ via = 1 }])`), "pth via"},
-		"expanded arguments":  {service(`members = merge([for n in var.names : { (n) = { prio = 1 } }]...)`), "prio"},
-		"replaced by merge":   {checking(`merge(` + typo + `, ` + correct + `)`), ""},
-		"computed key":        {checking(`{ (var.kind) = { pth = "/" } }`), ""},
-		"decoded":             {checking(`jsondecode("{\"newer\": true}")`), ""},
-		"other function":      {checking(`transform(` + typo + `)`), ""},
-		"no arguments":        {checking(`merge(try(), lookup())`), ""},
-		"other resource":      {`resource "aws_lb" "web" { check = ` + typo + ` }`, ""},
-		"root variable":       {variable("default = "+typo) + checking("var.in"), ""},
-		"byte order mark":     {"\ufeff" + strings.ReplaceAll(checking(typo), "\n", "\r\n"), "pth"},
-		"local":               {locals("a = local.b.c", "b = { c = "+typo+", other = { x = 1 } }") + checking(`local.a`), "pth"},
-		"local used twice":    {locals("c = "+typo) + checking("local.c") + strings.Replace(checking("local.c"), "web", "b", 1), "pth"},
-		"unrelated local":     {locals("c = "+typo) + checking(correct), ""},
-		"cycle":               {locals("a = local.b", "b = local.a") + checking("local.a"), ""},
-		"compared with null":  {locals("c = "+typo) + checking("local.c == null ? null : local.c"), "pth"},
-		"value as a fallback": {locals("a = { c = "+typo+" }") + checking(`try(lookup(local.a, "c", null), local.a)`), ""},
-		"try":                 {locals("a = { c = "+typo+" }") + checking(`try(lookup(local.a, "c", null), null)`), "pth"},
-		"computed index":      {locals("a = { x = "+typo+", y = "+correct+" }") + checking("local.a[var.kind]"), ""},
-		"for_each":            {locals("a = { x = { n = 1, c = "+typo+" } }") + service("for_each = local.a", "check = each.value.c"), "pth"},
-		"filtered collection": {locals("a = { x = { ttl = 1 } }") + service("members = { for k, v in local.a : k => v if k != \"x\" }"), ""},
-		"shadowed reference":  {locals("c = { ttl = 1 }") + service("routes = [for local in var.all : local.c]"), ""},
+		"correct":                {checking(`{ interval = "1s", http = { path = "/", headers = { Any = "x" } } }`), ""},
+		"written in place":       {checking(`{ intrval = "1s", http = { "pth" = "/" } }`), "intrval pth"},
+		"map and list":           {service(`members = { d1 = { prio = 1 } }`, `routes = [{ gateway = "a" }, { via = "b" }]`), "prio via"},
+		"dynamic attribute":      {service(`servers = { a = { anything = 1 } }`), ""},
+		"provider block":         {`provider "lvs" { directors = { d1 = { url = "x" } } }`, "url"},
+		"conditional":            {checking(`var.on ? (` + typo + `) : { tcp = { prt = 1 } }`), "pth prt"},
+		"for":                    {service(`members = { for n in var.names : n => { prio = 1 } if n != "" }`), "prio"},
+		"merge and concat":       {service(`check = merge(var.c, `+typo+`)`, `routes = concat(var.r, [{ via = 1 }])`), "pth via"},
+		"expanded arguments":     {service(`members = merge([for n in var.names : { (n) = { prio = 1 } }]...)`), "prio"},
+		"replaced by merge":      {checking(`merge(` + typo + `, ` + correct + `)`), ""},
+		"merged with a variable": {variable(typed) + checking(`merge(`+typo+`, var.in)`), "pth"},
+		"computed key":           {checking(`{ (var.kind) = { pth = "/" } }`), ""},
+		"decoded":                {checking(`jsondecode("{\"newer\": true}")`), ""},
+		"other function":         {checking(`transform(` + typo + `)`), ""},
+		"no arguments":           {checking(`merge(try(), lookup())`), ""},
+		"other resource":         {`resource "aws_lb" "web" { check = ` + typo + ` }`, ""},
+		"root variable":          {variable("default = "+typo) + checking("var.in"), ""},
+		"byte order mark":        {"\ufeff" + strings.ReplaceAll(checking(typo), "\n", "\r\n"), "pth"},
+		"local":                  {locals("a = local.b.c", "b = { c = "+typo+", other = { x = 1 } }") + checking(`local.a`), "pth"},
+		"local used twice":       {locals("c = "+typo) + checking("local.c") + strings.Replace(checking("local.c"), "web", "b", 1), "pth"},
+		"unrelated local":        {locals("c = "+typo) + checking(correct), ""},
+		"cycle":                  {locals("a = local.b", "b = local.a") + checking("local.a"), ""},
+		"compared with null":     {locals("c = "+typo) + checking("local.c == null ? null : local.c"), "pth"},
+		"value as a fallback":    {locals("a = { c = "+typo+" }") + checking(`try(lookup(local.a, "c", null), local.a)`), ""},
+		"try":                    {locals("a = { c = "+typo+" }") + checking(`try(lookup(local.a, "c", null), null)`), "pth"},
+		"computed index":         {locals("a = { x = "+typo+", y = "+correct+" }") + checking("local.a[var.kind]"), ""},
+		"for_each":               {locals("a = { x = { n = 1, c = "+typo+" } }") + service("for_each = local.a", "check = each.value.c"), "pth"},
+		"filtered collection":    {locals("a = { x = { ttl = 1 } }") + service("members = { for k, v in local.a : k => v if k != \"x\" }"), ""},
+		"shadowed reference":     {locals("c = { ttl = 1 }") + service("routes = [for local in var.all : local.c]"), ""},
 
 		"name without a reader":      {shared + output("local.c.tcp"), "team"},
 		"name in an output":          {shared + output("local.c.team"), ""},
@@ -160,10 +163,7 @@ func TestNamesAreFollowedThroughExpressions(t *testing.T) {
 
 func TestNamesAreFollowedIntoModules(t *testing.T) {
 	t.Parallel()
-	const (
-		typed    = `type = object({ http = optional(object({ path = optional(string) })) })`
-		services = `type = map(object({ name = string, check = optional(any) }))`
-	)
+	const services = `type = map(object({ name = string, check = optional(any) }))`
 	eachService := variable(services) + service("for_each = var.in", "name = each.value.name", "check = each.value.check")
 	for name, c := range map[string]struct{ root, module, want string }{
 		"in the module":       {call("m", "") + call("other", ""), checking(typo), "pth"},
@@ -179,6 +179,8 @@ func TestNamesAreFollowedIntoModules(t *testing.T) {
 		"misspelled sibling":  {call("m", `in = { a = { name = "a", chek = {} } }`), eachService, "chek"},
 		"unrelated sibling":   {call("m", `in = { a = { name = "a", owner = "shop" } }`), eachService, ""},
 		"sibling that is set": {call("m", `in = { a = { name = "a", names = [] } }`), eachService, ""},
+		"bare map type":       {call("m", "in = "+typo), variable("type = map") + checking("var.in"), "pth"},
+		"type of a library":   {call("m", "in = { team = 1 }"), variable("type = symbols::lib::check()") + checking("merge(var.in, "+typo+")"), "pth"},
 		"downloaded module":   {call("m", "in = "+typo), variable("") + call("inner", "in = var.in"), "pth"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -187,6 +189,168 @@ func TestNamesAreFollowedIntoModules(t *testing.T) {
 			wantNames(t, Files{Dir: files.write(t)}, c.want)
 		})
 	}
+}
+
+func TestNameThatATypeDropsIsAMistakeOnlyIfItCouldBeAnUnsetAttribute(t *testing.T) {
+	t.Parallel()
+	module := variable(`type = object({
+		name = string, path = optional(string, "/"), port = optional(number), post = optional(list(number)), secret_wo = optional(string),
+		headers = optional(map(string)), limit = optional(object({ rate = optional(number) })), extra = optional(any),
+	})`) + checking("{ http = var.in }")
+	declarations := locals("ports = [22, 80]", "base = { port = 80 }") + `
+		variable "text" { type = string }
+		variable "list" { type = list(number) }
+		variable "untyped" { default = [22] }
+		variable "site" { type = object({ port = number, path = optional(string), all = set(string) }) }
+	`
+	for input, want := range map[string]string{
+		// The name
+		`{ zone = "a" }`:   "",
+		`{ pth = "/" }`:    "pth",
+		`{ Path = "/" }`:   "Path",
+		`{ secret = "a" }`: "secret",
+		`{ names = "a" }`:  "",
+
+		// Whether the attribute is set
+		`{ path = "/", pth = "/" }`:                                            "",
+		`{ path = data.a.b.c, pth = "/" }`:                                     "",
+		`{ path = var.site.path, pth = "/" }`:                                  "",
+		`{ path = null, pth = "/" }`:                                           "pth",
+		`{ port = 1, pot = [1] }`:                                              "pot",
+		`merge(local.base, { prt = 1 })`:                                       "",
+		`merge({ prt = 1 }, var.x, local.base)`:                                "",
+		`merge([local.base, { prt = 1 }]...)`:                                  "",
+		`merge(var.site, { prt = 1, pth = "/" })`:                              "pth",
+		`merge(var.x, { prt = 1 })`:                                            "prt",
+		`merge(var.on ? local.base : {}, { prt = 1 })`:                         "prt",
+		`merge(var.on ? local.base : { port = 1 }, { prt = 1 })`:               "",
+		`var.on ? { path = "/" } : { pth = "/" }`:                              "pth",
+		`var.on ? { path = "/", pth = "/" } : {}`:                              "",
+		"each.value\nfor_each = { a = { path = \"/\" }, b = { pth = \"/\" } }": "pth",
+
+		// Whether the value fits
+		`{ ports = [22, 80] }`:                      "",
+		`{ ports = 22 }`:                            "ports",
+		`{ ports = "22" }`:                          "ports",
+		`{ ports = "22,80" }`:                       "",
+		`{ ports = true }`:                          "",
+		`{ ports = !var.on }`:                       "",
+		`{ ports = var.a == 1 }`:                    "",
+		`{ ports = var.a + 1 }`:                     "ports",
+		`{ ports = { ssh = 22 } }`:                  "",
+		`{ ports = local.ports }`:                   "",
+		`{ ports = var.list }`:                      "",
+		`{ ports = var.untyped }`:                   "",
+		`{ ports = var.site.all }`:                  "",
+		`{ ports = var.on ? [22] : null }`:          "",
+		`{ ports = [for p in var.x : p if p > 1] }`: "",
+		`{ ports = a_b.c[*].port }`:                 "",
+		`{ ports = range(1, 3) }`:                   "",
+		`{ ports = toset(var.x) }`:                  "",
+		`{ ports = try(var.x.y, []) }`:              "",
+		`merge({ ports = [22] }, { ports = [80] })`: "",
+		`{ prt = try(var.x.y, "") }`:                "prt",
+		`{ pth = 1 }`:                               "pth",
+		`{ pth = var.text }`:                        "pth",
+		`{ pth = "/${var.text}" }`:                  "pth",
+		`{ pth = data.a.b.c }`:                      "pth",
+		`{ pth = try(var.x.y, null) }`:              "pth",
+		`{ pth = var.on ? "/" : null }`:             "pth",
+		`{ posts = [1] }`:                           "posts",
+		`{ posts = ["a"] }`:                         "",
+		`{ header = { a = "b" } }`:                  "header",
+		`{ header = { for k in var.x : k => k } }`:  "header",
+		`{ header = { a = [] } }`:                   "",
+		`{ header = ["a"] }`:                        "",
+		`{ header = "a: ${var.text}" }`:             "",
+		`{ limits = {} }`:                           "limits",
+		`{ limits = { rate = 1, burst = 1 } }`:      "limits",
+		`{ limits = { rat = 1 } }`:                  "limits",
+		`{ limits = { rate = "fast" } }`:            "",
+		`{ limits = { web = { rate = 1 } } }`:       "",
+		`{ extras = [1] }`:                          "extras",
+	} {
+		t.Run(input, func(t *testing.T) {
+			t.Parallel()
+			wantNames(t, Files{Dir: tree{"main.tf": declarations + call("m", "in = "+input), "m/main.tf": module}.write(t)}, want)
+		})
+	}
+}
+
+func TestElementsOfATypedCollectionAreJudgedSeparately(t *testing.T) {
+	t.Parallel()
+	dir := tree{
+		"main.tf.json": `{"module": {"m": {"in": [{"gateway": "a", "gateways": "b"}, {"gatewy": "a", "hop": true}, {"hop": 1}]}}}`,
+		"m/main.tf":    variable("type = list(object({ gateway = optional(string), hops = optional(list(number)) }))") + service("routes = var.in"),
+	}.write(t)
+	wantNames(t, Files{Dir: dir}, "gatewy")
+}
+
+// wantNoDoubling compares the searches in two chains, which have one misspelled name. The longer chain is still short enough for an
+// exponential search to end. This counts allocations, so the test must not be parallel.
+func wantNoDoubling(t *testing.T, chain func(steps int) tree) {
+	t.Helper()
+	cost := func(steps int) uint64 {
+		files := Files{Dir: chain(steps).write(t)}
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		wantNames(t, files, "pth")
+		runtime.ReadMemStats(&after)
+		return after.TotalAlloc - before.TotalAlloc
+	}
+
+	if short, long := cost(8), cost(16); long > 5*short {
+		t.Errorf("16 steps allocate %d bytes, and 8 steps %d", long, short)
+	}
+}
+
+func TestCostDoesNotDoubleWithEachLocalValue(t *testing.T) {
+	for _, step := range []string{
+		`var.on ? merge(@, { interval = "1s" }) : @`,
+		`merge(@, @)`,
+		`merge([@, @]...)`,
+		`merge([for x in [@, @] : x]...)`,
+		`try(var.on ? @ : merge(@, {}), @)`,
+		`coalesce(merge(@, @), @)`,
+		`{ http = var.on ? @.http : merge(@.http, {}) }`,
+		`var.on ? { a = @ } : { a = @ }`,
+		`var.on ? { a = @ } : { b = @ }`,
+		`concat([@], [@])`,
+	} {
+		t.Run(step, func(t *testing.T) {
+			wantNoDoubling(t, func(steps int) tree {
+				values := []string{"l0 = var.in"}
+				for i := range steps {
+					values = append(values, fmt.Sprintf("l%d = %s", i+1, strings.ReplaceAll(step, "@", fmt.Sprint("local.l", i))))
+				}
+				last := fmt.Sprint("local.l", steps)
+				nestedMaps := strings.Repeat("map(", steps) + "any" + strings.Repeat(")", steps)
+				return tree{
+					"main.tf":   call("m", `in = { http = { pth = "/" }, zone = "a" }`),
+					"m/main.tf": variable(typed) + locals(values...) + service("servers = "+last, "check = var.in") + call("inner", "in = "+last),
+
+					".terraform/modules/m.inner/main.tf": variable("type = "+nestedMaps) + service("servers = var.in"),
+				}
+			})
+		})
+	}
+}
+
+func TestCostDoesNotDoubleWithEachModule(t *testing.T) {
+	inputs := fmt.Sprintf("variable \"a\" { %[1]s }\nvariable \"b\" { %[1]s }\n", typed) + locals("c = var.on ? var.a : var.b")
+	wantNoDoubling(t, func(steps int) tree {
+		files := tree{"main.tf": locals("c = "+typo) + call("m", "a = local.c\nb = local.c"), "m/main.tf": inputs + checking("local.c") + call("m", "a = local.c\nb = local.c")}
+		var installed []string
+		for i := range steps {
+			installed = append(installed, fmt.Sprintf(`{"Key": "m%s", "Dir": "m"}`, strings.Repeat(".m", i)))
+		}
+
+		// The last module must not pass the value on, which would count as reading it.
+		files["last/main.tf"] = inputs + checking("local.c")
+		installed = append(installed, fmt.Sprintf(`{"Key": "m%s", "Dir": "last"}`, strings.Repeat(".m", steps)))
+		files[".terraform/modules/modules.json"] = `{"Modules": [` + strings.Join(installed, ",") + `]}`
+		return files
+	})
 }
 
 func TestOnlyTheFilesThatTheProgramLoadsCount(t *testing.T) {
@@ -204,37 +368,38 @@ func TestOnlyTheFilesThatTheProgramLoadsCount(t *testing.T) {
 		files tree
 		want  [3]string
 	}{
-		"no files":                {tree{}, same("")},
-		"ignored files":           {tree{".main.tf": checking(typo), "main.tf~": checking(typo), "a.tf/main.tf": checking(typo)}, same("")},
-		"syntax error":            {tree{"main.tf": checking(typo), "override.tf": "resource {"}, same("")},
-		"overridden":              {tree{"main.tf": checking(typo), "a_override.tf": checking(correct)}, same("")},
-		"override has it":         {tree{"main.tf": checking(correct), "override.tf": checking(typo)}, same("pth")},
-		"last override":           {tree{"main.tf": checking(correct), "a_override.tf": checking(typo), "b_override.tf.json": inJSON("null")}, same("")},
-		"other argument":          {tree{"main.tf": checking(typo), "override.tf": service(`name = "a"`)}, same("pth")},
-		"overridden local":        {tree{"main.tf": locals("c = "+typo) + checking("local.c"), "a_override.tf": locals("c = {}")}, same("")},
-		"other alias":             {tree{"main.tf": `provider "lvs" { directors = { a = { url = 1 } } }`, "override.tf": "provider \"lvs\" {\nalias = \"b\"\ndirectors = {}\n}"}, same("url")},
-		"JSON":                    {tree{"main.tf.json": inJSON(`{"//": "a comment", "http": {"pth": "/"}}`)}, same("pth")},
-		"JSON template":           {tree{"main.tf.json": inJSON(`"${local.c}"`), "locals.tf": locals("c = " + typo)}, same("pth")},
-		"JSON computed key":       {tree{"main.tf.json": inJSON(`{"${var.kind}": {}}`)}, same("")},
-		"JSON reader":             {tree{"main.tf": locals("c = { team = 1 }") + checking("local.c"), "o.tf.json": `{"output": {"o": {"value": ["a ${local.c.team}"]}}}`}, same("")},
-		"only for OpenTofu":       {tree{"main.tofu": checking(typo)}, [3]string{"", "pth", ""}},
-		"replaced by .tofu":       {tree{"main.tf": checking(typo), "main.tofu": checking(correct)}, [3]string{"pth", "", ""}},
-		"overridden by .tofu":     {tree{"main.tf": checking(typo), "override.tofu.json": inJSON("{}")}, [3]string{"pth", "", ""}},
-		"private registry":        {tree{"main.tf": checking(typo), "versions.tf": sources(theirs)}, same("pth")},
-		"namesake":                {tree{"main.tf": checking(typo), "versions.tf": sources(theirs + "\nlb = { source = \"lvs-director/lvs\" }")}, same("")},
-		"computed source":         {tree{"main.tf": checking(typo), "versions.tf": sources(computed)}, same("pth")},
-		"computed in JSON":        {tree{"main.tf": checking(typo), "versions.tf": "", "v.tf.json": `{"terraform": {"required_providers": {"lvs": {"source": "${var.source}"}}}}`}, same("pth")},
-		"computed version":        {tree{"main.tf": checking(typo), "versions.tf": sources(`lvs = { source = "lvs-director/lvs", version = var.v }`)}, same("pth")},
-		"computed in a module":    {tree{"main.tf": call("m", ""), "m/main.tf": checking(typo), "m/versions.tf": sources(computed)}, same("pth")},
-		"computed namesake":       {tree{"main.tf": checking(typo), "versions.tf": sources(computed + "\nlb = { source = \"lvs-director/lvs\" }")}, same("")},
-		"computed provider":       {tree{"main.tf": "provider \"lb\" {\nalias = \"b\"\ndirectors = { a = { url = 1 } }\n}", "versions.tf": sources("lb = { source = local.source }")}, same("url")},
-		"computed other provider": {tree{"main.tf": "provider \"films\" {\nyear = 1\ndirectors = { a = { url = 1 } }\n}", "versions.tf": sources("films = { source = local.source }")}, same("")},
-		"language block":          {tree{"main.tf": checking(typo), "language.tofu": "language {\ncompatible_with { opentofu = \">= 1.12\" }\n}"}, [3]string{"pth", "pth", ""}},
-		"unknown block":           {tree{"main.tf": checking(typo) + `symbols "lib" { source = "./lib" }`}, same("pth")},
-		"unknown block in JSON":   {tree{"main.tf": checking(typo), "a.tf.json": `{"language": {"compatible_with": {"opentofu": ">= 1.12"}}}`}, same("pth")},
-		"unknown reader":          {tree{"main.tf": locals("c = { team = 1, ttl = 1 }") + checking("local.c") + `future "a" { for_each = local.c.team }`}, same("ttl")},
-		"unknown reader in JSON":  {tree{"main.tf": locals("c = { team = 1, ttl = 1 }") + checking("local.c"), "a.tf.json": `{"future": {"a": {"b": "${local.c.team}"}}}`}, same("ttl")},
-		"other local name":        {tree{"main.tf": service("provider = lb.b", "check = "+typo), "versions.tf": sources(`lb = { source = "example.com/lvs-director/lvs" }`)}, same("pth")},
+		"no files":                  {tree{}, same("")},
+		"ignored files":             {tree{".main.tf": checking(typo), "main.tf~": checking(typo), "a.tf/main.tf": checking(typo)}, same("")},
+		"syntax error":              {tree{"main.tf": checking(typo), "override.tf": "resource {"}, same("")},
+		"overridden":                {tree{"main.tf": checking(typo), "a_override.tf": checking(correct)}, same("")},
+		"override has it":           {tree{"main.tf": checking(correct), "override.tf": checking(typo)}, same("pth")},
+		"last override":             {tree{"main.tf": checking(correct), "a_override.tf": checking(typo), "b_override.tf.json": inJSON("null")}, same("")},
+		"other argument":            {tree{"main.tf": checking(typo), "override.tf": service(`name = "a"`)}, same("pth")},
+		"overridden local":          {tree{"main.tf": locals("c = "+typo) + checking("local.c"), "a_override.tf": locals("c = {}")}, same("")},
+		"other alias":               {tree{"main.tf": `provider "lvs" { directors = { a = { url = 1 } } }`, "override.tf": "provider \"lvs\" {\nalias = \"b\"\ndirectors = {}\n}"}, same("url")},
+		"JSON":                      {tree{"main.tf.json": inJSON(`{"//": "a comment", "http": {"pth": "/"}}`)}, same("pth")},
+		"JSON template":             {tree{"main.tf.json": inJSON(`"${local.c}"`), "locals.tf": locals("c = " + typo)}, same("pth")},
+		"JSON computed key":         {tree{"main.tf.json": inJSON(`{"${var.kind}": {}}`)}, same("")},
+		"JSON reader":               {tree{"main.tf": locals("c = { team = 1 }") + checking("local.c"), "o.tf.json": `{"output": {"o": {"value": ["a ${local.c.team}"]}}}`}, same("")},
+		"only for OpenTofu":         {tree{"main.tofu": checking(typo)}, [3]string{"", "pth", ""}},
+		"replaced by .tofu":         {tree{"main.tf": checking(typo), "main.tofu": checking(correct)}, [3]string{"pth", "", ""}},
+		"overridden by .tofu":       {tree{"main.tf": checking(typo), "override.tofu.json": inJSON("{}")}, [3]string{"pth", "", ""}},
+		"private registry":          {tree{"main.tf": checking(typo), "versions.tf": sources(theirs)}, same("pth")},
+		"namesake":                  {tree{"main.tf": checking(typo), "versions.tf": sources(theirs + "\nlb = { source = \"lvs-director/lvs\" }")}, same("")},
+		"provider instance in JSON": {tree{"main.tf.json": inJSON(`{"ttl": 1}, "provider": "lvs.site[each.key]"`)}, same("ttl")},
+		"computed source":           {tree{"main.tf": checking(typo), "versions.tf": sources(computed)}, same("pth")},
+		"computed in JSON":          {tree{"main.tf": checking(typo), "versions.tf": "", "v.tf.json": `{"terraform": {"required_providers": {"lvs": {"source": "${var.source}"}}}}`}, same("pth")},
+		"computed version":          {tree{"main.tf": checking(typo), "versions.tf": sources(`lvs = { source = "lvs-director/lvs", version = var.v }`)}, same("pth")},
+		"computed in a module":      {tree{"main.tf": call("m", ""), "m/main.tf": checking(typo), "m/versions.tf": sources(computed)}, same("pth")},
+		"computed namesake":         {tree{"main.tf": checking(typo), "versions.tf": sources(computed + "\nlb = { source = \"lvs-director/lvs\" }")}, same("")},
+		"computed provider":         {tree{"main.tf": "provider \"lb\" {\nalias = \"b\"\ndirectors = { a = { url = 1 } }\n}", "versions.tf": sources("lb = { source = local.source }")}, same("url")},
+		"computed other provider":   {tree{"main.tf": "provider \"films\" {\nyear = 1\ndirectors = { a = { url = 1 } }\n}", "versions.tf": sources("films = { source = local.source }")}, same("")},
+		"language block":            {tree{"main.tf": checking(typo), "language.tofu": "language {\ncompatible_with { opentofu = \">= 1.12\" }\n}"}, [3]string{"pth", "pth", ""}},
+		"unknown block":             {tree{"main.tf": checking(typo) + `symbols "lib" { source = "./lib" }`}, same("pth")},
+		"unknown block in JSON":     {tree{"main.tf": checking(typo), "a.tf.json": `{"language": {"compatible_with": {"opentofu": ">= 1.12"}}}`}, same("pth")},
+		"unknown reader":            {tree{"main.tf": locals("c = { team = 1, ttl = 1 }") + checking("local.c") + `future "a" { for_each = local.c.team }`}, same("ttl")},
+		"unknown reader in JSON":    {tree{"main.tf": locals("c = { team = 1, ttl = 1 }") + checking("local.c"), "a.tf.json": `{"future": {"a": {"b": "${local.c.team}"}}}`}, same("ttl")},
+		"other local name":          {tree{"main.tf": service("provider = lb.b", "check = "+typo), "versions.tf": sources(`lb = { source = "example.com/lvs-director/lvs" }`)}, same("pth")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -1,6 +1,7 @@
 package spelling
 
 import (
+	"cmp"
 	"maps"
 	"strings"
 
@@ -28,6 +29,8 @@ func (s scope) trace(expression hcl.Expression) *value {
 	switch e := expression.(type) {
 	case nil:
 		return nil
+	case *hclsyntax.LiteralValueExpr:
+		return constant(e.Val)
 	case *hclsyntax.ParenthesesExpr:
 		return s.trace(e.Expression)
 	case *hclsyntax.TemplateWrapExpr:
@@ -49,22 +52,42 @@ func (s scope) trace(expression hcl.Expression) *value {
 		return s.call(e)
 	case *hclsyntax.BinaryOpExpr:
 		left, right := s.trace(e.LHS), s.trace(e.RHS)
-		if isNull(e.LHS) || isNull(e.RHS) {
-			return nil // a comparison with null reads no name
+		if !isNull(e.LHS) && !isNull(e.RHS) { // a comparison with null reads no name
+			union(left, right).readAll()
 		}
-		return union(left, right).readAll()
+		return outline(e.Op.Type)
 	case *hclsyntax.TemplateExpr:
+		if e.IsStringLiteral() {
+			return s.trace(e.Parts[0])
+		}
 		for _, part := range e.Parts {
 			s.trace(part).readAll()
 		}
-		return nil
+		return outline(cty.String)
+	case *hclsyntax.UnaryOpExpr:
+		s.readReferences(e)
+		return outline(e.Op.Type)
+	case *hclsyntax.SplatExpr:
+		s.readReferences(e)
+		return listOf()
 	case hclsyntax.Expression:
-		for _, traversal := range e.Variables() {
-			s.reference(traversal).readAll()
-		}
+		s.readReferences(e)
 		return nil
 	}
 	return s.json(expression)
+}
+
+func (s scope) readReferences(expression hcl.Expression) {
+	for _, traversal := range expression.Variables() {
+		s.reference(traversal).readAll()
+	}
+}
+
+func constant(literal cty.Value) *value {
+	if literal.IsNull() {
+		return &value{isNull: true}
+	}
+	return valueOf(literal)
 }
 
 func isNull(expression hclsyntax.Expression) bool {
@@ -82,8 +105,11 @@ func (s scope) json(expression hcl.Expression) *value {
 	}
 
 	source, diags := expression.Value(nil)
-	if diags.HasErrors() || source.Type() != cty.String {
+	if diags.HasErrors() {
 		return nil
+	}
+	if source.Type() != cty.String {
+		return constant(source)
 	}
 	at := expression.Range()
 	template, diags := hclsyntax.ParseTemplate([]byte(source.AsString()), at.Filename, at.Start)
@@ -97,7 +123,7 @@ func (s scope) json(expression hcl.Expression) *value {
 const jsonComment = "//"
 
 func (s scope) object(pairs []hcl.KeyValuePair) *value {
-	object := &value{}
+	object := objectOf()
 	for _, pair := range pairs {
 		m := member{value: s.trace(pair.Value)}
 		if text, isConstant := constantString(pair.Key); isConstant {
@@ -111,7 +137,7 @@ func (s scope) object(pairs []hcl.KeyValuePair) *value {
 }
 
 func (s scope) tuple(elements []hcl.Expression) *value {
-	tuple := &value{}
+	tuple := listOf()
 	for _, element := range elements {
 		tuple.members = append(tuple.members, member{value: s.trace(element)})
 	}
@@ -161,7 +187,7 @@ func stepName(step hcl.Traverser) (_ string, ok bool) {
 }
 
 func (s scope) loop(e *hclsyntax.ForExpr) *value {
-	element := s.trace(e.CollExpr).elements()
+	element := union(s.trace(e.CollExpr).elements()...)
 	if e.CondExpr != nil {
 		element = element.readAll() // no element is certain to pass the filter
 	}
@@ -171,11 +197,14 @@ func (s scope) loop(e *hclsyntax.ForExpr) *value {
 		inner.trace(part).readAll()
 	}
 
-	result := objectOf(member{value: inner.trace(e.ValExpr)})
-	if e.Group {
-		return objectOf(member{value: result})
+	result := member{value: inner.trace(e.ValExpr)}
+	switch {
+	case e.KeyExpr == nil:
+		return listOf(result)
+	case e.Group:
+		return objectOf(member{value: listOf(result)})
 	}
-	return result
+	return objectOf(result)
 }
 
 func (s scope) call(e *hclsyntax.FunctionCallExpr) *value {
@@ -183,38 +212,65 @@ func (s scope) call(e *hclsyntax.FunctionCallExpr) *value {
 	for _, argument := range e.Args {
 		arguments = append(arguments, s.trace(argument))
 	}
-	if e.ExpandFinal {
-		last := len(arguments) - 1
-		arguments[last] = arguments[last].elements()
+
+	function := strings.TrimPrefix(e.Name, "core::")
+	if last := len(arguments) - 1; e.ExpandFinal && function == "merge" {
+		arguments[last] = together(arguments[last].elements()...)
+	} else if e.ExpandFinal {
+		arguments[last] = union(arguments[last].elements()...)
 	}
 
-	switch strings.TrimPrefix(e.Name, "core::") {
+	switch function {
 	case "merge":
-		var merged *value
+		merged := objectOf()
 		for _, argument := range arguments {
 			merged = merged.mergedWith(argument)
 		}
 		return merged
 	case "concat", "tolist", "tomap", "toset", "sensitive", "provider::lvs::strict":
-		return union(arguments...)
+		return cmp.Or(union(arguments...), resultOf(function))
 	case "try", "coalesce":
 		if len(arguments) > 0 {
-			union(arguments[1:]...).readAll() // a fallback can have another shape, and be unused
-			return arguments[0]
+			return withFallback(arguments[0], union(arguments[1:]...))
 		}
 	case "lookup":
 		if len(arguments) < 2 {
 			break
 		}
 		if key, isConstant := constantString(e.Args[1]); isConstant {
-			union(arguments[2:]...).readAll()
-			return arguments[0].attribute(key)
+			return withFallback(arguments[0].attribute(key), union(arguments[2:]...))
 		}
 	case "keys", "length":
 		union(arguments...).elements()
-		return nil
+		return resultOf(function)
 	case "can":
-		return nil
+		return resultOf(function)
 	}
-	return union(arguments...).readAll()
+
+	union(arguments...).readAll()
+	return resultOf(function)
+}
+
+// withFallback returns a value, or the form of its fallback. A fallback can have other names, and be unused.
+func withFallback(v, fallback *value) *value {
+	fallback.readAll()
+	return cmp.Or(v, fallback.form())
+}
+
+// resultOf returns the form of a common function's result, or nil if that is not known.
+func resultOf(function string) *value {
+	switch function {
+	case "chunklist", "cidrsubnets", "coalescelist", "compact", "concat", "distinct", "flatten", "formatlist", "keys", "range", "reverse",
+		"setintersection", "setproduct", "setsubtract", "setunion", "slice", "sort", "split", "tolist", "toset", "values":
+		return listOf()
+	case "tomap", "transpose", "zipmap":
+		return objectOf()
+	case "cidrhost", "cidrsubnet", "file", "format", "join", "jsonencode", "lower", "replace", "templatefile", "tostring", "trimspace", "upper":
+		return outline(cty.String)
+	case "length", "max", "min", "tonumber":
+		return outline(cty.Number)
+	case "can", "contains", "tobool":
+		return outline(cty.Bool)
+	}
+	return nil
 }

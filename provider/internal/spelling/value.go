@@ -2,20 +2,23 @@ package spelling
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
-
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
 )
 
-// name is a key that is written in an object.
+// name is a key that is written in an object, or that a type implies. An implied name has no position, and is always read.
 type name struct {
 	text string
 	at   hcl.Range
 	// isRead is set if anything may use the name, which then has a purpose even if one attribute drops it.
 	isRead bool
+	// isOptional is set for an implied name that the object may lack.
+	isOptional bool
 }
+
+func (n *name) isWritten() bool { return n != nil && n.at != hcl.Range{} }
 
 func (n *name) read() {
 	if n != nil {
@@ -23,14 +26,25 @@ func (n *name) read() {
 	}
 }
 
-// value is the written structure of an object or a collection. It has the members of all alternatives, such as both results
+// value is the written structure of an expression's result. It has the members of all alternatives, such as both results
 // of a conditional, so a name can occur more than once. A nil value has no known structure.
 //
 // An operation that does not pass a member on to its result, although Terraform might, must mark it as read.
+//
+// Values share their parts, so a short configuration can have exponentially many paths to one value. An operation must
+// therefore neither repeat an entry of these lists, nor follow each path.
 type value struct {
 	members []member
 	// lost has the names that were intended for this value, and that a variable's type has dropped.
 	lost []lostName
+	// forms has what is known about the types of the alternatives: a primitive, a tuple or an object. Only a primitive has content.
+	forms []*cty.Value
+
+	// sources has the alternatives of the value or, with isMerged, the objects that are all part of it.
+	sources  []*value
+	isMerged bool
+
+	isNull bool
 	// isRead is set once all names in the value are marked.
 	isRead bool
 }
@@ -54,24 +68,67 @@ type lostName struct {
 	problem string
 }
 
-func objectOf(members ...member) *value { return &value{members: members} }
+func valueOf(form cty.Value, members ...member) *value {
+	return &value{members: members, forms: []*cty.Value{&form}}
+}
+
+func objectOf(members ...member) *value { return valueOf(cty.EmptyObjectVal, members...) }
+
+func listOf(members ...member) *value { return valueOf(cty.EmptyTupleVal, members...) }
 
 // union returns a value with the members of all alternatives.
 func union(alternatives ...*value) *value {
-	all := &value{}
-	seen := map[member]bool{}
-	for _, v := range alternatives {
-		if v == nil {
-			continue
-		}
+	known := slices.DeleteFunc(distinct(alternatives), func(v *value) bool { return v == nil })
+	switch len(known) {
+	case 0:
+		return nil
+	case 1:
+		return known[0]
+	}
+
+	all := &value{sources: known}
+	for _, v := range known {
+		all.members = append(all.members, v.members...)
 		all.lost = append(all.lost, v.lost...)
-		for _, m := range v.members {
-			if !seen[m] {
-				seen[m], all.members = true, append(all.members, m)
-			}
-		}
+		all.forms = append(all.forms, v.forms...)
+	}
+	all.members, all.lost, all.forms = distinct(all.members), distinct(all.lost), distinct(all.forms)
+	return all
+}
+
+// together returns one object with the members of all parts.
+func together(parts ...*value) *value {
+	all := objectOf()
+	all.sources, all.isMerged = parts, true
+	if v := union(parts...); v != nil {
+		all.members, all.lost = v.members, v.lost
 	}
 	return all
+}
+
+func distinct[T comparable](all []T) (first []T) {
+	seen := make(map[T]bool, len(all))
+	for _, element := range all {
+		if !seen[element] {
+			seen[element], first = true, append(first, element)
+		}
+	}
+	return first
+}
+
+// form returns a value of the same type, without its constants and members.
+func (v *value) form() *value {
+	if v == nil {
+		return nil
+	}
+
+	general := &value{}
+	for _, form := range v.forms {
+		if !slices.ContainsFunc(general.forms, func(known *cty.Value) bool { return known.Type().Equals(form.Type()) }) {
+			general.forms = append(general.forms, new(cty.UnknownVal(form.Type())))
+		}
+	}
+	return general
 }
 
 // readAll marks every name in a value that goes where it cannot be followed. It returns the result of that: nil.
@@ -108,81 +165,48 @@ func (v *value) attribute(text string) *value {
 }
 
 // elements returns what an iteration sees of a collection. That reads its keys.
-func (v *value) elements() *value {
+func (v *value) elements() (all []*value) {
 	if v == nil {
 		return nil
 	}
 
-	var all []*value
 	for _, m := range v.members {
 		m.name.read()
 		all = append(all, m.value)
 	}
-	return union(all...)
+	return all
 }
 
 // mergedWith returns the result of merge. A member that the later value replaces does not reach the result for certain.
 func (v *value) mergedWith(later *value) *value {
-	earlier, later := union(v), union(later)
+	if v == nil || later == nil {
+		return union(v, later)
+	}
+
 	replaced := map[string]bool{}
 	for _, m := range later.members {
-		if m.name != nil {
+		if m.name.isWritten() { // a variable that only has a type can be null
 			replaced[m.name.text] = true
 		}
 	}
 
-	for i, m := range earlier.members {
-		if m.name != nil && replaced[m.name.text] {
-			earlier.members[i].value = m.value.readAll()
-		}
-	}
-	return union(earlier, later)
-}
-
-// convert returns what the type of the variable at a path leaves of a value.
-func (v *value) convert(path string, to cty.Type) *value {
-	switch {
-	case v == nil || to == cty.DynamicPseudoType || to.IsPrimitiveType():
-		return v
-	case to.IsObjectType():
-		return v.convertObject(path, to.AttributeTypes())
-	case !to.IsCollectionType():
-		return v.readAll()
-	}
-
-	converted := &value{lost: v.lost}
+	earlier := &value{lost: v.lost, sources: []*value{v}}
 	for _, m := range v.members {
-		converted.members = append(converted.members, member{m.name, m.value.convert(path+m.index(), to.ElementType())})
+		if m.name != nil && replaced[m.name.text] {
+			m.value = m.value.readAll()
+		}
+		earlier.members = append(earlier.members, m)
 	}
-	return converted
+	return together(earlier, later)
 }
 
-// convertObject records each name that the type drops. That concerns this provider only if it gets the whole object, or the
-// attribute that the name is a misspelling of. Any other variable is left alone.
-func (v *value) convertObject(path string, declared map[string]cty.Type) *value {
-	isSet := map[string]bool{}
+// byName returns the values of the members that have a name. It reads nothing.
+func (v *value) byName() map[string][]*value {
+	all := map[string][]*value{}
 	for _, m := range v.members {
 		if m.name != nil {
-			isSet[m.name.text] = true
+			all[m.name.text] = append(all[m.name.text], m.value)
 		}
 	}
-
-	converted := union(&value{lost: v.lost})
-	for _, m := range v.members {
-		if m.name == nil {
-			m.value.readAll()
-			continue
-		}
-		if of, isDeclared := declared[m.name.text]; isDeclared {
-			converted.members = append(converted.members, member{m.name, m.value.convert(path+"."+m.name.text, of)})
-			continue
-		}
-
-		lost := lostName{m.name, path + ": " + attribute.NoSuchName(m.name.text, declared)}
-		converted.lost = append(converted.lost, lost)
-		if intended := attribute.IntendedName(m.name.text, declared); intended != "" && !isSet[intended] {
-			converted.members = append(converted.members, member{&name{text: intended, isRead: true}, &value{lost: []lostName{lost}}})
-		}
-	}
-	return converted
+	return all
 }
