@@ -307,6 +307,7 @@ func wantNoDoubling(t *testing.T, chain func(steps int) tree) {
 func TestCostDoesNotDoubleWithEachLocalValue(t *testing.T) {
 	for _, step := range []string{
 		`var.on ? merge(@, { interval = "1s" }) : @`,
+		`var.on ? @ : (var.other ? @ : {})`,
 		`merge(@, @)`,
 		`merge([@, @]...)`,
 		`merge([for x in [@, @] : x]...)`,
