@@ -1,7 +1,6 @@
 package store
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 
@@ -18,19 +17,11 @@ import (
 //	4  plan notes replace the transfers and claims in ownerships; stages, missed changes, history, new fields
 //	5  new fields in plan notes and health checks
 //	6  the history keeps each caller's changes, and records what it has discarded
-//	7  headers_wo, url_wo, recommended and a disabled fail_open; a file gets this layout only with its first object that has one of them
+//	7  headers_wo, url_wo, recommended and a disabled fail_open
 //
-// A release that adds a field adds a layout, too: an older agent's package cannot be installed over a newer layout.
+// An agent rejects an object with a member that it does not know, and its package cannot be installed over a newer layout. So a
+// new stored member needs a new layout: see "Recipes" in CONTRIBUTING.md.
 const SchemaVersion = 7
-
-// baseLayout is the layout of a new or migrated file. Until that needs a newer one, the previous release can still open it.
-const baseLayout = 6
-
-// needsNewestLayout reports whether an encoded object has a member that an agent of baseLayout rejects.
-func needsNewestLayout(data []byte) bool {
-	members := []string{`"headers_wo_version":`, `"url_wo_version":`, `"recommended":true`, `"below_percent":0,"disabled":true`}
-	return slices.ContainsFunc(members, func(member string) bool { return bytes.Contains(data, []byte(member)) })
-}
 
 // Buckets and keys of the file, in addition to a bucket for each kind of object.
 var (
@@ -52,8 +43,12 @@ func migrations() []migration {
 		extractPlanNotes,
 		func(*writer) error { return nil },
 		func(*writer) error { return nil },
+		func(*writer) error { return nil },
 	}
 }
+
+// layoutAfter returns the layout that the migrations lead to.
+func layoutAfter(all []migration) uint64 { return uint64(len(all)) + 1 }
 
 func addChecksum(w *writer) (err error) {
 	w.sum, err = sum(w.tx)
@@ -93,7 +88,7 @@ func extractPlanNotes(w *writer) error {
 // migrate runs the migrations that a file needs, all in one transaction, and adds buckets for new kinds of object. A file of
 // a newer layout is rejected.
 func migrate(db *bbolt.DB, all []migration) error {
-	newest := uint64(len(all)) + 1
+	newest := layoutAfter(all)
 
 	// A current file needs no write, so the agent can start on a full disk.
 	if upToDate(db, newest) {
@@ -105,7 +100,7 @@ func migrate(db *bbolt.DB, all []migration) error {
 		switch {
 		case err != nil:
 			return err
-		case version > max(newest, SchemaVersion):
+		case version > SchemaVersion:
 			return fmt.Errorf("it was written by a newer agent (layout %d, this one supports %d): run that agent, or restore a backup from this version with lvs-agent restore", version, SchemaVersion)
 		case version == 0:
 			return fmt.Errorf("it has no layout")
@@ -129,7 +124,7 @@ func initialize(db *bbolt.DB) error {
 		return err
 	}
 	return inTransaction(db, func(w *writer) error {
-		return w.putNumber(keySchema, baseLayout)
+		return w.putNumber(keySchema, layoutAfter(migrations()))
 	})
 }
 
@@ -138,7 +133,7 @@ func upToDate(db *bbolt.DB, newest uint64) (yes bool) {
 	_ = db.View(func(tx *bbolt.Tx) error {
 		version, err := number(tx, keySchema)
 		isMissing := func(bucket []byte) bool { return tx.Bucket(bucket) == nil }
-		needsNoMigration := newest <= version && version <= max(newest, SchemaVersion)
+		needsNoMigration := newest <= version && version <= SchemaVersion
 		yes = err == nil && needsNoMigration && !slices.ContainsFunc(buckets(), isMissing)
 		return nil
 	})

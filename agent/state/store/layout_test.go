@@ -127,28 +127,12 @@ func TestOpen_TurnsTransfersAndClaimsIntoPlanNotes(t *testing.T) {
 	}
 }
 
-// The previous release rejects the new members, so only a file that has them may keep its package from being installed.
-func TestLayout_RisesOnlyWithANewMember(t *testing.T) {
+// The package of the previous release cannot be installed over a newer layout.
+func TestLayout_OfANewFileIsThatOfThePreviousRelease(t *testing.T) {
 	t.Parallel()
-	for body, want := range map[string]uint64{
-		`{"health_check":{"http":{"headers":{"A":"b"}}},"notify":{"a":{"webhook":{"url":"https://a"}}}}`: 6,
-		`{"health_check":{"http":{"headers_wo":{"A":"b"},"headers_wo_version":1}}}`:                      7,
-		`{"notify":{"a":{"webhook":{"url_wo":"https://a","url_wo_version":1}}}}`:                         7,
-	} {
-		change, err := spec.DecodeChange(spec.KindVirtualServer, "web", []byte(body))
-		if err != nil {
-			t.Fatal(err)
-		}
-		path := filepath.Join(t.TempDir(), "state.db")
-		s := open(t, path)
-		_, err = s.Update(func(spec.Desired) ([]spec.Change, error) { return []spec.Change{change}, nil })
-		if err := errors.Join(err, s.Close()); err != nil {
-			t.Fatal(err)
-		}
-
-		if got := open(t, path).Desired().VirtualServers["web"]; !spec.Equal(got, change.Value) {
-			t.Errorf("%s was read as %s", body, encode(t, got))
-		}
-		wantLayout(t, path, want)
+	path := filepath.Join(t.TempDir(), "state.db")
+	if _, err := open(t, path).Update(give(changes()...)); err != nil {
+		t.Fatal(err)
 	}
+	wantLayout(t, path, lastReleasedLayout)
 }

@@ -21,15 +21,17 @@ import (
 // Each directory testdata/layout-LAYOUT-RELEASE has a state file that the agent of that release wrote, and in specs.json the
 // objects that its API returned. They are never regenerated.
 
-// firstReleasedLayout is that of 0.1.0.
-const firstReleasedLayout = 2
+// The layouts of 0.1.0 and of the previous release.
+const (
+	firstReleasedLayout = 2
+	lastReleasedLayout  = 7
+)
 
 func TestOpen_ReadsReleasedFilesWhole(t *testing.T) {
 	t.Parallel()
-	for layout := uint64(firstReleasedLayout); layout <= SchemaVersion; layout++ {
+	for layout := uint64(firstReleasedLayout); layout <= lastReleasedLayout; layout++ {
 		directories, err := filepath.Glob(fmt.Sprintf("testdata/layout-%d-*", layout))
-		mayBeUnreleased := layout == SchemaVersion
-		if err != nil || len(directories) == 0 && !mayBeUnreleased {
+		if err != nil || len(directories) == 0 {
 			t.Errorf("layout %d has no file in testdata: %v", layout, err)
 		}
 		for _, directory := range directories {
@@ -57,14 +59,14 @@ func wantOpensWhole(t *testing.T, directory string, layout uint64) {
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		wantLayout(t, path, max(layout, baseLayout))
+		wantLayout(t, path, lastReleasedLayout)
 	}
 }
 
 // Agents are upgraded first, and a provider does not update an object with a member that it does not know.
 func TestObjectsOfTheLastReleaseGainNoMember(t *testing.T) {
 	t.Parallel()
-	const directory = "testdata/layout-6-0.9.0"
+	directory := fmt.Sprintf("testdata/layout-%d-%s", lastReleasedLayout, released.Version)
 	s := open(t, unpack(t, filepath.Join(directory, "state.db.gz")))
 
 	before := specMembers(t, readTestdata(t, filepath.Join(directory, "specs.json")))
@@ -99,21 +101,23 @@ func specMembers(t *testing.T, snapshot []byte) map[jsontext.Pointer]bool {
 	return all
 }
 
-// The released files lack the records that exist only for a while. The code of 0.9.0 wrote these, with a made-up value in
-// every field.
+// The released files lack the records that exist only for a while. The code of each release wrote these, with a made-up value
+// in every field.
 func TestReleasedRecordsOpenWhole(t *testing.T) {
 	t.Parallel()
-	var records map[spec.Kind]jsontext.Value
-	if err := spec.Decode(readTestdata(t, "testdata/records-0.9.0.json"), &records); err != nil {
-		t.Fatal(err)
-	}
-	for kind, recorded := range records {
-		change, err := spec.DecodeChange(kind, "", recorded)
-		if err != nil {
-			t.Errorf("%s: %v", kind, err)
-			continue
+	for _, release := range released.Recorded() {
+		var records map[spec.Kind]jsontext.Value
+		if err := spec.Decode(readTestdata(t, "testdata/records-"+release+".json"), &records); err != nil {
+			t.Fatal(err)
 		}
-		released.WantWhole(t, string(kind), recorded, encode(t, change.Value))
+		for kind, recorded := range records {
+			change, err := spec.DecodeChange(kind, "", recorded)
+			if err != nil {
+				t.Errorf("%s of %s: %v", kind, release, err)
+				continue
+			}
+			released.WantWhole(t, string(kind)+" of "+release, recorded, encode(t, change.Value))
+		}
 	}
 }
 

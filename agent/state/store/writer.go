@@ -56,12 +56,6 @@ func (w *writer) change(c spec.Change) error {
 	if err != nil {
 		return err
 	}
-
-	if needsNewestLayout(data) {
-		if err := w.putNumber(keySchema, SchemaVersion); err != nil {
-			return err
-		}
-	}
 	return w.put([]byte(c.Kind), []byte(c.Key), data)
 }
 

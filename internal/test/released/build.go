@@ -14,9 +14,12 @@ import (
 
 // The previous release, which is the only one that tests build.
 const (
-	Version = "0.9.0"
-	commit  = "5418f169"
+	Version = "0.10.0"
+	commit  = "adff0304"
 )
+
+// Recorded returns the releases whose ledgers and short-lived records the tests have.
+func Recorded() []string { return []string{"0.9.0", Version} }
 
 // Provider returns the directory of the previous release's provider.
 func Provider(t *testing.T) string {
