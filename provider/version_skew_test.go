@@ -166,13 +166,13 @@ func (a *newerResponse) Write(b []byte) (int, error) {
 func TestAgentBeforeTheOldestSupportedReleaseIsNamedAtPlan(t *testing.T) {
 	t.Parallel()
 	directors := newDirectors(t, "d1", "d2")
-	directors["d1"].report(func(s *spec.Status) { s.Version = "0.10.0-dev.20270101000000+g1234567" })
-	directors["d2"].report(func(s *spec.Status) { s.Version = "0.8.0" })
+	directors["d1"].report(func(s *spec.Status) { s.Version = "0.11.0-dev.20270101000000+g1234567" })
+	directors["d2"].report(func(s *spec.Status) { s.Version = "0.9.0" })
 	config := providerBlock(directors, `on_unreachable = "warn"`) + goodScript
 
-	wantRejection(t, config, "director d2 runs lvs-agent 0.8.0, but this provider requires 0.9.0 or later")
+	wantRejection(t, config, "director d2 runs lvs-agent 0.9.0, but this provider requires 0.10.0 or later")
 	wantNoWrites(t, directors)
 
-	directors["d2"].report(func(s *spec.Status) { s.Version = "0.9.0" })
+	directors["d2"].report(func(s *spec.Status) { s.Version = "0.10.0" })
 	runSteps(t, resource.TestStep{Config: config})
 }

@@ -6,7 +6,10 @@ import (
 	"errors"
 	"net"
 	"os"
+	"path/filepath"
+	"reflect"
 	"strconv"
+	"strings"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -17,9 +20,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/lineage"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/liveness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/tenure"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/drain"
+	"github.com/lvs-director/terraform-provider-lvs/agent/failover/manual"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/moves"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
@@ -28,13 +33,16 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/released"
 )
 
-// The code of 0.9.0 wrote the files in testdata/0.9.0, with a made-up value in every field. They are never regenerated.
+// The code of each release wrote the files in testdata/RELEASE, with a made-up value in every field. They are never regenerated.
 
 // A new agent ignores the fields that it does not know, so only this test notices a renamed one.
 func TestReleasedHandoverArrivesWhole(t *testing.T) {
-	recording := readRecording(t, "handover.jsonl")
-	from := replayHandover(t, recording)
-	if from.Version() != "0.9.0" || from.StatePath() != "/var/lib/lvs-agent/state.db" || !from.Offers("api") {
+	recording := readRecording(t, released.Version, "handover.jsonl")
+	from, err := replayHandover(t, recording)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if from.Version() != released.Version || from.StatePath() != "/var/lib/lvs-agent/state.db" || !from.Offers("api") {
 		t.Errorf("the offer has version %q, state %q and an API socket: %t", from.Version(), from.StatePath(), from.Offers("api"))
 	}
 
@@ -55,6 +63,13 @@ func TestReleasedHandoverArrivesWhole(t *testing.T) {
 	wantStepWhole[history](t, from, handover.Rest, bodies)
 }
 
+func TestHandoverOfAnUnsupportedReleaseIsRejected(t *testing.T) {
+	_, err := replayHandover(t, readRecording(t, "0.9.0", "handover.jsonl"))
+	if err == nil || !strings.Contains(err.Error(), "restart the agent instead") {
+		t.Errorf("got %v, want the advice to restart", err)
+	}
+}
+
 // wantStepWhole receives a step as the new agent does, and compares what it would hand over next with the recording.
 func wantStepWhole[Body any](t *testing.T, from *handover.Predecessor, step handover.Step, recorded map[handover.Step]jsontext.Value) {
 	t.Helper()
@@ -70,7 +85,7 @@ func wantStepWhole[Body any](t *testing.T, from *handover.Predecessor, step hand
 }
 
 // replayHandover plays a running agent that offers one socket, and sends the recorded messages.
-func replayHandover(t *testing.T, recording []byte) *handover.Predecessor {
+func replayHandover(t *testing.T, recording []byte) (*handover.Predecessor, error) {
 	t.Helper()
 	check := func(err error) {
 		t.Helper()
@@ -103,65 +118,87 @@ func replayHandover(t *testing.T, recording []byte) *handover.Predecessor {
 
 	t.Setenv("LVS_AGENT_HANDOVER", strconv.Itoa(unused))
 	from, err := handover.FromEnvironment()
-	check(err)
+	if err != nil {
+		check(unix.Close(unused + 1)) // a rejected socket is not taken over
+		return nil, err
+	}
 	if from == nil {
 		t.Fatal("the environment variable of the release is ignored")
 	}
 	t.Cleanup(func() { _ = from.Close() })
-	return from
+	return from, nil
+}
+
+// ledgerTypes returns the type of the content of each released ledger.
+func ledgerTypes() map[string]reflect.Type {
+	return map[string]reflect.Type{
+		ledgerServices:       reflect.TypeFor[[]ipvs.ServiceKey](),
+		ledgerSettings:       reflect.TypeFor[[]ipvssettings.Original](),
+		ledgerTerms:          reflect.TypeFor[[]tenure.Record](),
+		ledgerPlaces:         reflect.TypeFor[[]balance.Place](),
+		ledgerLookups:        reflect.TypeFor[[]discovery.Success](),
+		ledgerDemoted:        reflect.TypeFor[[]moves.Demotion](),
+		ledgerLineage:        reflect.TypeFor[[]lineage.Record](),
+		ledgerOverrides:      reflect.TypeFor[[]lineage.OverrideRecord](),
+		ledgerGateways:       reflect.TypeFor[[]defaultroute.Record](),
+		ledgerRouters:        reflect.TypeFor[[]reach.KnownRouter](),
+		ledgerDrains:         reflect.TypeFor[[]drain.Record](),
+		ledgerAdoptions:      reflect.TypeFor[[]ipvs.ServiceKey](),
+		ledgerFailovers:      reflect.TypeFor[[]manual.Record](),
+		ledgerLiveness:       reflect.TypeFor[[]liveness.Record](),
+		"addresses":          reflect.TypeFor[[]link.ClaimedAddress](),
+		"interfaces":         reflect.TypeFor[[]spec.VirtualLink](),
+		"interface_settings": reflect.TypeFor[[]link.Setting](),
+	}
 }
 
 // The released state files in agent/state/store have only some of the ledgers, and the store does not know their types.
 func TestReleasedLedgersOpenWhole(t *testing.T) {
 	t.Parallel()
-	readers := map[string]func([]byte) ([]byte, error){
-		ledgerServices:       rewriteLedger[ipvs.ServiceKey],
-		ledgerSettings:       rewriteLedger[ipvssettings.Original],
-		ledgerTerms:          rewriteLedger[tenure.Record],
-		ledgerPlaces:         rewriteLedger[balance.Place],
-		ledgerLookups:        rewriteLedger[discovery.Success],
-		ledgerDemoted:        rewriteLedger[moves.Demotion],
-		ledgerLineage:        rewriteLedger[lineage.Record],
-		ledgerOverrides:      rewriteLedger[lineage.OverrideRecord],
-		ledgerGateways:       rewriteLedger[defaultroute.Record],
-		ledgerRouters:        rewriteLedger[reach.KnownRouter],
-		ledgerDrains:         rewriteLedger[drain.Record],
-		"addresses":          rewriteLedger[link.ClaimedAddress],
-		"interfaces":         rewriteLedger[spec.VirtualLink],
-		"interface_settings": rewriteLedger[link.Setting],
-	}
+	for _, release := range released.Recorded() {
+		for name, recorded := range readLedgers(t, release) {
+			what := "ledger " + name + " of " + release
+			content, known := ledgerTypes()[name]
+			if !known {
+				t.Errorf("nothing reads the %s", what)
+				continue
+			}
 
-	var ledgers map[string]jsontext.Value
-	if err := spec.Decode(readRecording(t, "ledgers.json"), &ledgers); err != nil {
+			entries := reflect.New(content).Interface()
+			decodeErr := spec.Decode(recorded, entries)
+			got, encodeErr := spec.Encode(entries)
+			if err := errors.Join(decodeErr, encodeErr); err != nil {
+				t.Errorf("%s: %v", what, err)
+				continue
+			}
+			released.WantWhole(t, what, recorded, got)
+		}
+	}
+}
+
+// An agent ignores a ledger that it does not know, but cannot read one that has an unknown member. A ledger raises no layout, so
+// nothing would stop a rollback to an agent that fails on it.
+func TestLedgersOfThePreviousReleaseGainNoMember(t *testing.T) {
+	t.Parallel()
+	recorded := readLedgers(t, released.Version)
+	for name, content := range ledgerTypes() {
+		for _, member := range released.AddedMembers(t, recorded[name], content) {
+			t.Errorf("release %s cannot read the ledger %s with %s: store that in a new ledger", released.Version, name, member)
+		}
+	}
+}
+
+func readLedgers(t *testing.T, release string) (all map[string]jsontext.Value) {
+	t.Helper()
+	if err := spec.Decode(readRecording(t, release, "ledgers.json"), &all); err != nil {
 		t.Fatal(err)
 	}
-	for name, recorded := range ledgers {
-		rewrite, known := readers[name]
-		if !known {
-			t.Errorf("nothing reads the ledger %q", name)
-			continue
-		}
-		got, err := rewrite(recorded)
-		if err != nil {
-			t.Errorf("ledger %s: %v", name, err)
-			continue
-		}
-		released.WantWhole(t, "ledger "+name, recorded, got)
-	}
+	return all
 }
 
-// rewriteLedger decodes and encodes entries as store.Ledger does.
-func rewriteLedger[Entry comparable](data []byte) ([]byte, error) {
-	var entries []Entry
-	if err := spec.Decode(data, &entries); err != nil {
-		return nil, err
-	}
-	return spec.Encode(entries)
-}
-
-func readRecording(t *testing.T, name string) []byte {
+func readRecording(t *testing.T, release, name string) []byte {
 	t.Helper()
-	data, err := os.ReadFile("testdata/0.9.0/" + name)
+	data, err := os.ReadFile(filepath.Join("testdata", release, name))
 	if err != nil {
 		t.Fatal(err)
 	}

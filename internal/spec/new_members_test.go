@@ -12,7 +12,7 @@ import (
 )
 
 // A provider does not update an object with a member that it does not know. If agents returned a new member at its default,
-// upgrading them first would block every update. The file has what 0.9.0 returns for each empty object, and is never regenerated.
+// upgrading them first would block every update. The file has what 0.10.0 returns for each empty object, and is never regenerated.
 func TestNewMembersAreOmittedAtTheirDefault(t *testing.T) {
 	t.Parallel()
 	current := map[string][]string{}
@@ -26,7 +26,7 @@ func TestNewMembersAreOmittedAtTheirDefault(t *testing.T) {
 	}
 
 	var released map[string][]string
-	data, err := os.ReadFile("testdata/default-members-0.9.0.json")
+	data, err := os.ReadFile("testdata/default-members-0.10.0.json")
 	if err == nil {
 		err = json.Unmarshal(data, &released)
 	}

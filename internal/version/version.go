@@ -29,9 +29,9 @@ func ofModule(version string) string {
 }
 
 // Oldest is the oldest release that works with this one, as a partner, an agent or the predecessor in an in-place upgrade.
-const Oldest = "0.9.0"
+const Oldest = "0.10.0"
 
-var unsupported = regexp.MustCompile(`^v?0\.[1-8]\.`)
+var unsupported = regexp.MustCompile(`^v?0\.[1-9]\.`)
 
 // IsUnsupported reports whether a version is a release before Oldest. A build without a release number is not, such as "dev" or
 // Go's pseudo-version 0.0.0-TIME-COMMIT.

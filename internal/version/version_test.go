@@ -5,7 +5,8 @@ import "testing"
 func TestIsUnsupported(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]bool{
-		"0.1.0": true, "v0.8.2-3-g1234567": true, Oldest: false, "0.10.0": false, "1.1.0": false, "dev": false, "0.0.0-20261219010629-c63244600000": false,
+		"0.1.0": true, "v0.8.2-3-g1234567": true, "0.9.0": true,
+		Oldest: false, "0.11.0": false, "1.1.0": false, "dev": false, "0.0.0-20261219010629-c63244600000": false,
 	} {
 		if got := IsUnsupported(version); got != want {
 			t.Errorf("%s: got %t", version, got)

@@ -85,7 +85,7 @@ func TestInvalidOffersAreRejectedWithAReason(t *testing.T) {
 		offer, want string
 	}{
 		"another protocol": {`{"step":"offer","protocol":2,"version":"9"}`, "the running agent uses handover protocol 2, and this one uses protocol 1"},
-		"an old release":   {`{"step":"offer","protocol":1,"version":"0.8.0"}`, "is version 0.8.0, and an in-place upgrade needs 0.9.0 or later: restart"},
+		"an old release":   {`{"step":"offer","protocol":1,"version":"0.9.0"}`, "is version 0.9.0, and an in-place upgrade needs 0.10.0 or later: restart"},
 		"an old tag":       {`{"step":"offer","protocol":1,"version":"v0.1.0-3-g7a2eca3"}`, "systemctl restart lvs-agent"},
 		"no protocol":      {`{"step":"offer"}`, "uses handover protocol 0"},
 		"another step":     {`{"step":"state"}`, `sent "state" instead of "offer"`},
@@ -116,7 +116,7 @@ func TestInvalidOffersAreRejectedWithAReason(t *testing.T) {
 
 func TestOffersOfSupportedVersionsAreAccepted(t *testing.T) {
 	t.Parallel()
-	for _, version := range []string{"0.9.0", "0.10.0-dev.20270105120000+g02789cb", "0.11.0", "1.0.1", "10.1.0", "dev", "0.0.0-20270105120000-02789cb4"} {
+	for _, version := range []string{"0.10.0", "0.11.0-dev.20270105120000+g02789cb", "0.11.0", "1.0.1", "10.1.0", "dev", "0.0.0-20270105120000-02789cb4"} {
 		s, theirs := between(t)
 		if err := s.conn.send(message{Step: Offer, Protocol: Protocol, Version: version}, nil); err != nil {
 			t.Fatal(err)
