@@ -100,6 +100,9 @@ func (d *testDirector) restore(o directorObjects) {
 	}
 }
 
+// beforeRecommended lists the releases whose states lack the attribute recommended.
+var beforeRecommended = []string{"6bde822", "0.9.0"}
+
 // withFormerTimeouts lists the states whose lvs_ipvs_settings has deprecated timeouts. Terraform drops those before the provider
 // sees them, and no director knows the timeouts of operations, so one update has to store them again.
 var withFormerTimeouts = []string{"testdata/released/0.9.0/deprecated", "testdata/released/6bde822/lvs_ipvs_settings"}
@@ -133,7 +136,9 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 			}
 			w := terraformWorkspace(t, directory, block)
 			w.write(t, "terraform.tfstate", string(state))
-			wantOneTimeUpdates(t, w, directors, directory)
+			if slices.Contains(beforeRecommended, filepath.Base(filepath.Dir(directory))) {
+				wantOneTimeUpdates(t, w, directors, directory)
+			}
 			if output := w.must(t, "plan"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the plan says:\n%s", output)
 			}
