@@ -29,8 +29,6 @@ type Upgraded struct {
 	// PID is that of the new agent.
 	PID     int    `json:"pid,omitempty"`
 	Version string `json:"version,omitempty"`
-	// Final is true after every successful upgrade. Without it, the command of 0.9.0 waits for a second handover.
-	Final bool `json:"final,omitempty"`
 	// Error is why the upgrade failed; the old agent keeps running.
 	Error string `json:"error,omitempty"`
 }

@@ -232,21 +232,6 @@ func TestWriteThatOnlyTheLargerPlanHasFailsWithTheOthers(t *testing.T) {
 	})
 }
 
-func TestNoteThatHashesPlaceholdersStillProtectsItsEdit(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		a := newServingAgent(t, putService(func(v *spec.VirtualServer) { v.HealthCheck.HTTP.Headers = map[string]string{"Key": "secret"} }))
-		hidden := spec.Hide(a.sys.Store.Desired().VirtualServers["web"])
-
-		edit := replacesBothWith(oldAOnPort81)
-		edit.Updates = hidden.EditTag()
-		job{a, "first", "saved"}.plan(edit)
-
-		job{a, "second", "apply"}.apply(deleteServer(oldA), deleteServer(oldB))
-		a.wantNoOutage()
-	})
-}
-
 func TestUnrelatedSettingIsAcceptedWhileForwardingIsLeftOn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

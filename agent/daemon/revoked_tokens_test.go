@@ -99,14 +99,10 @@ func TestStatusFailsWhileAPartnerAcceptsARevokedToken(t *testing.T) {
 	}
 }
 
-func TestRevocationIsNotCheckedOnAnOlderOrDeadPartner(t *testing.T) {
+func TestRevocationIsNotCheckedOnADeadPartner(t *testing.T) {
 	t.Parallel()
 	responding := func(status int) *httptest.Server {
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			status := status
-			if r.Method != http.MethodGet { // as in 0.9.0, where a partner may only read
-				status = http.StatusForbidden
-			}
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(status)
 			fmt.Fprint(w, `{"detail":"no"}`)
@@ -118,9 +114,7 @@ func TestRevocationIsNotCheckedOnAnOlderOrDeadPartner(t *testing.T) {
 	dead.Close()
 
 	c := memoryConfig(t)
-	c.Partners.Endpoints = map[string]string{
-		"older": responding(http.StatusNotFound).URL, "dead": dead.URL, "failing": responding(http.StatusInternalServerError).URL,
-	}
+	c.Partners.Endpoints = map[string]string{"dead": dead.URL, "failing": responding(http.StatusInternalServerError).URL}
 	a := assembled(t, c, store.InMemory(), func(*host.Host) {})
 	t.Cleanup(func() { _ = a.Close() })
 

@@ -165,7 +165,7 @@ func (u *upgrader) handOver(ctx context.Context, request upgradeRequest) (done b
 		return false
 	}
 
-	*request.result = Upgraded{PID: request.next.PID(), Version: request.next.Version(), Final: true}
+	*request.result = Upgraded{PID: request.next.PID(), Version: request.next.Version()}
 	u.sys.Log.Info("another agent has taken over", "pid", request.result.PID, "version", request.result.Version)
 	request.outcome <- nil
 	return true

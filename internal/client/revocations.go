@@ -14,7 +14,7 @@ func (c *Client) UnfinishedRevocations(ctx context.Context) (warnings spec.Warni
 	return warnings, err
 }
 
-// AcceptedTokens returns the director's names for those of the tokens that it accepts. Agent 0.9.0 responds with status 404.
+// AcceptedTokens returns the director's names for those of the tokens that it accepts.
 func (c *Client) AcceptedTokens(ctx context.Context, hashes []string) (names []string, err error) {
 	r := request{method: http.MethodGet, path: []string{"v1", "accepted-tokens"}, header: parameters{"Token-Hashes": strings.Join(hashes, ",")}.header()}
 	err = c.call(ctx, "compare the revoked tokens", r, &names)

@@ -41,7 +41,7 @@ func RealServers(c spec.Cluster) map[string][]RealServer {
 	return all
 }
 
-// pool is a virtual server on the directors that have it, those with its clients first.
+// pool is a virtual server on the directors that have it, those with its clients first. It is never empty.
 type pool []poolMember
 
 type poolMember struct {
@@ -111,16 +111,8 @@ func (p pool) servers() []RealServer {
 		}
 	}
 
-	setShares(all, rates, p.scheduler())
+	setShares(all, rates, p[0].service.Scheduler)
 	return all
-}
-
-// scheduler takes that of any director, because an agent of release 0.9.0 reports none.
-func (p pool) scheduler() (name string) {
-	for _, m := range p {
-		name = cmp.Or(name, m.service.Scheduler)
-	}
-	return name
 }
 
 // open includes the inactive connections of UDP, which has no others.

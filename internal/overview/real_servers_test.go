@@ -88,26 +88,16 @@ func TestSharesAreThoseOfTheActiveDirector(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		servers statuses
-		// older has the directors that run release 0.9.0, which reports no scheduler.
-		older []int
-		want  []string
+		want    []string
 	}{
-		"little traffic":        {statuses{weighted(95, 3), weighted(5, 1)}, nil, []string{"95% expected", "5% expected"}},
-		"enough traffic":        {statuses{weighted(95, 75), weighted(5, 25)}, nil, []string{"75% measured", "25% measured"}},
-		"green is live":         {statuses{weighted(0, 0), weighted(1, 0)}, nil, []string{"0% expected", "100% expected"}},
-		"a small canary":        {statuses{weighted(999, 0), weighted(1, 0)}, nil, []string{">99% expected", "<1% expected"}},
-		"one server is full":    {statuses{atLimit(), weighted(1, 0)}, nil, []string{"0% expected", "100% expected"}},
-		"none is in service":    {statuses{weighted(0, 80), weighted(0, 80)}, nil, []string{"", ""}},
-		"an older active agent": {statuses{weighted(3, 0), weighted(1, 0)}, []int{1}, []string{"75% expected", "25% expected"}},
-		"only older agents":     {statuses{weighted(3, 0), weighted(1, 0)}, []int{0, 1}, []string{"", ""}},
+		"little traffic":     {statuses{weighted(95, 3), weighted(5, 1)}, []string{"95% expected", "5% expected"}},
+		"enough traffic":     {statuses{weighted(95, 75), weighted(5, 25)}, []string{"75% measured", "25% measured"}},
+		"green is live":      {statuses{weighted(0, 0), weighted(1, 0)}, []string{"0% expected", "100% expected"}},
+		"a small canary":     {statuses{weighted(999, 0), weighted(1, 0)}, []string{">99% expected", "<1% expected"}},
+		"one server is full": {statuses{atLimit(), weighted(1, 0)}, []string{"0% expected", "100% expected"}},
+		"none is in service": {statuses{weighted(0, 80), weighted(0, 80)}, []string{"", ""}},
 	} {
 		c := pairWith(test.servers, statuses{weighted(1, 500), weighted(1, 0)})
-		for _, i := range test.older {
-			services := c.Directors[i].Status.VirtualServers
-			web := services["web"]
-			web.Scheduler = ""
-			services["web"] = web
-		}
 
 		var got []string
 		for _, s := range RealServers(c)["web"] {

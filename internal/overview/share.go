@@ -87,7 +87,7 @@ func setShares(servers []RealServer, rates []uint64, scheduler string) {
 	}
 }
 
-// expectedPart is 0 for a scheduler that does not spread few connections, such as fo and sed, and for the unknown one of an older agent.
+// expectedPart is 0 for a scheduler that does not spread few connections, such as fo and sed.
 func expectedPart(scheduler string, weight int) uint64 {
 	switch scheduler {
 	case "wrr", "wlc", "sh", "mh", "twos":

@@ -46,8 +46,6 @@ const (
 	KeptOtherOwner KeptReason = "other_owner"
 	// KeptHasServers means that a virtual server will be deleted with its last real server.
 	KeptHasServers KeptReason = "has_servers"
-	// KeptStaged is from 0.9.0, and means that a deleted real server stays in a stage, for a plan that the delete may not belong to.
-	KeptStaged KeptReason = "change_staged"
 )
 
 var idRegexp = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)

@@ -26,10 +26,8 @@ func NextSnapshot(previous *Snapshot, d Desired, s Status) Snapshot {
 		RevertedDrift:     s.RevertedDrift,
 		UnmanagedServices: s.IPVS.UnmanagedServices,
 
-		// Provider 0.9.0 detects the agent's features by these fields.
-		PlanNotes:  true,
-		Verifies:   true,
-		SharesVIPs: true,
+		// Provider 0.10.0 orders the directors of a verified write by this field.
+		Verifies: true,
 	}
 
 	sameSpecs := previous != nil && previous.Revision == d.Revision

@@ -40,14 +40,12 @@ type Snapshot struct {
 	Drift          []Drift                                            `json:"drift"`
 	Ownerships     OwnershipReports                                   `json:"ownerships" doc:"the Terraform resources that own the objects: by kind and name, and for real servers also by address:port"`
 	WarningFields
-	Addresses  []netip.Addr `json:"addresses,omitempty" doc:"this host's own addresses, excluding virtual and loopback addresses"`
-	PlanNotes  bool         `json:"plan_notes,omitzero" doc:"the agent has the route /v1/plan-notes"`
-	Verifies   bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
-	SharesVIPs bool         `json:"shares_vips,omitzero" doc:"the agent supports the header Shared-VIPs and the route /v1/vip-moves"`
-	MovesVIPs  bool         `json:"moves_vips,omitzero" doc:"a move of a VIP between objects is planned or incomplete"`
-	Partners   Partners     `json:"partners,omitzero" doc:"endpoints of the other directors by name, as set by Terraform"`
-	// MissedChanges is sent even if it is empty, because 0.9.0 takes its absence for an older agent.
-	MissedChanges []MissedChange    `json:"missed_changes,omitzero" doc:"Terraform writes that other directors have missed"`
+	Addresses []netip.Addr `json:"addresses,omitempty" doc:"this host's own addresses, excluding virtual and loopback addresses"`
+	Verifies  bool         `json:"verifies,omitzero" doc:"the agent supports the header Verify-Change"`
+	MovesVIPs bool         `json:"moves_vips,omitzero" doc:"a move of a VIP between objects is planned or incomplete"`
+	Partners  Partners     `json:"partners,omitzero" doc:"endpoints of the other directors by name, as set by Terraform"`
+
+	MissedChanges []MissedChange    `json:"missed_changes,omitempty" doc:"Terraform writes that other directors have missed"`
 	Unmanaged     []UnmanagedObject `json:"unmanaged,omitempty" doc:"objects that were created through the API, and that no Terraform resource manages"`
 	JustWritten   []Subject         `json:"just_written,omitempty" doc:"VRRP instances and anycast addresses that changed in the last 30 s, so that other directors may still differ"`
 	DefaultRoutes DefaultRoutes     `json:"default_routes,omitempty" doc:"the host's default routes by family; omitted if they are not watched"`

@@ -174,7 +174,7 @@ func (o DeleteOptions) request() (request, error) {
 type deleteOutput struct {
 	Status    int
 	StagedBy  string `header:"Staged-By" doc:"after a write that is staged: the virtual servers that keep their previous configuration, and by which rule, such as web=incomplete_plan"`
-	Kept      string `header:"Terraform-Kept" doc:"with an owner: why the object was not deleted: transferred, unknown_plan, other_owner, has_servers or change_staged"`
+	Kept      string `header:"Terraform-Kept" doc:"with an owner: why the object was not deleted: transferred, unknown_plan, other_owner or has_servers"`
 	StillUsed string `header:"Terraform-Still-Used" doc:"with a plan: describes the objects that refer to the deleted one, unless that plan removes their references"`
 }
 

@@ -135,9 +135,6 @@ func (a *api) planNoteChanges(d spec.Desired, kind spec.Kind, key string, n spec
 	}
 
 	n.Owner = cmp.Or(owner, n.Owner)
-	if kind == spec.KindVirtualServer {
-		n = withTrueTag(n, d.VirtualServers[key])
-	}
 
 	changes, ok := d.AddPlanNote(kind, key, n)
 	if !ok {
@@ -147,23 +144,6 @@ func (a *api) planNoteChanges(d spec.Desired, kind spec.Kind, key string, n spec
 			"clear", n.Caller, spec.MaxPlanNotes, spec.MaxPlansPerObject), nil)
 	}
 	return changes, nil
-}
-
-// withTrueTag corrects a note of provider 0.9.0, which hashes the placeholders that a read token gets. The note would match no write,
-// and the apply would take the old servers out before the new ones were verified.
-func withTrueTag(n spec.PlanNote, service spec.VirtualServer) spec.PlanNote {
-	hidden, tag := spec.Hide(service), service.EditTag()
-	if n.Edit == nil || n.Edit.Updates != hidden.EditTag() || n.Edit.Updates == tag {
-		return n
-	}
-
-	edit := *n.Edit
-	edit.Updates = tag
-	if differsOnlyInPlaceholders := string(n.Creates) == tag; differsOnlyInPlaceholders {
-		edit.Updates = ""
-	}
-	n.Edit = &edit
-	return n
 }
 
 // forgetReplan deletes the notes that an apply has left by planning again. Each request of the apply does that, including a

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"sync"
 
@@ -16,8 +15,7 @@ import (
 // comparisonTimeout leaves a director time to report on its other partners while one is dead.
 const comparisonTimeout = requestTimeout / 2
 
-// UnfinishedRevocations warns of each revoked token, given by its hash, that a partner accepts. It skips
-// partners that are unreachable, or that run 0.9.0, which lacks the route.
+// UnfinishedRevocations warns of each revoked token, given by its hash, that a partner accepts. It skips unreachable partners.
 func (p *Directory) UnfinishedRevocations(ctx context.Context, revoked []string) spec.Warnings {
 	if len(revoked) == 0 {
 		return nil
@@ -44,7 +42,7 @@ func (p *Directory) acceptedBy(ctx context.Context, partner, endpoint string, re
 	}
 
 	accepted, err := d.(cachedClient).AcceptedTokens(ctx, revoked)
-	if rejection, responded := errors.AsType[*client.Error](err); responded && !client.IsStatus(err, http.StatusNotFound) {
+	if rejection, responded := errors.AsType[*client.Error](err); responded {
 		return spec.Warnings{uncheckedRevocations(partner + " cannot be asked: " + rejection.Reason())}
 	}
 

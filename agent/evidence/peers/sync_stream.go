@@ -42,8 +42,6 @@ func syncFailure(err error) error {
 	switch {
 	case client.IsStatus(err, http.StatusConflict):
 		return ErrNoSync
-	case client.IsStatus(err, http.StatusNotFound):
-		return fmt.Errorf("%w: upgrade lvs-agent there", ErrRefused)
 	case isDenied(err):
 		return fmt.Errorf("%w: %s", ErrRefused, reason(err))
 	}

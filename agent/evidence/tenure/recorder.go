@@ -94,7 +94,7 @@ func New(c Config) *Recorder {
 	return r
 }
 
-// Terms returns those of an instance. The result is never nil, which 0.9.0 takes for an older agent.
+// Terms returns those of an instance.
 func (r *Recorder) Terms(instance string) []spec.Term {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,7 +102,7 @@ func (r *Recorder) Terms(instance string) []spec.Term {
 	if h := r.histories[instance]; h != nil {
 		return slices.Clone(h.terms)
 	}
-	return []spec.Term{}
+	return nil
 }
 
 // Trigger signals that an observation may have changed. It does not block.

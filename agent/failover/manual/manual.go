@@ -67,8 +67,8 @@ func (f *Failovers) Begun(name string) {
 	}
 }
 
-// TakeOver makes the records agree with the failovers that an in-place upgrade has handed over. Agent 0.9.0 neither records nor
-// forgets one.
+// TakeOver makes the records agree with the failovers that an in-place upgrade has handed over. The previous process cannot
+// write the ledger during the handover, so a failover may have begun or ended without a record.
 func (f *Failovers) TakeOver() {
 	continuing := map[string]spec.VRRPInstance{}
 	for name, v := range f.Instances() {

@@ -37,7 +37,7 @@ if [ -f "$unit" ] && [ ! -L "$unit" ]; then
 	first=
 	[ ! -e /etc/lvs-agent/ca-key.pem ] || chown root: /etc/lvs-agent/ca-key.pem # previously owned by the service user
 	case "$(sha256sum <"$unit")" in
-	858319f0b26e506cfa7c690581d8b02f5fe67e790636fb2a2e4664bf374f495f*) known=yes ;; # 0.9.0
+	858319f0b26e506cfa7c690581d8b02f5fe67e790636fb2a2e4664bf374f495f*) known=yes ;; # 0.10.0
 	*) cmp -s "$unit" /usr/lib/systemd/system/lvs-agent.service && known=yes || known= ;;
 	esac
 	if [ -n "$known" ]; then

@@ -26,9 +26,8 @@ func verifierFirst[Spec any](checks func(Spec) []*spec.HealthCheck) rollout.Stra
 				return false
 			}
 
-			verified := c.Cluster.Verify && s.Verifies
 			onlyActiveChecks := plannedActiveOnly || onlyWhenActive(service.Spec.HealthCheck)
-			if verified && onlyActiveChecks {
+			if c.Cluster.Verify && onlyActiveChecks {
 				return !serving.Carries(s, name)
 			}
 			return serving.Carries(s, name)

@@ -259,7 +259,7 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"persistence": persistenceAttribute(),
 			"recommended": attribute.Bool(true, "Whether the directors [derive what keeps the traffic safe](../guides/guarantee.md#defaults) where you "+
 				"omit it: connection sync, probes of the servers, a narrow `fail_open`, and sysctls such as the forwarding for `nat`. "+
-				"`false` is plain IPVS, which an agent of 0.9.0 requires."),
+				"`false` is plain IPVS."),
 			"one_packet": attribute.Bool(false, "Whether to schedule each packet independently, without tracking "+
 				"connections. Use it on UDP or firewall mark services with single-packet requests, such as DNS."),
 			"health_check": healthcheck.OfService.Attribute("Health check that each director runs against the real servers, such as `{ tcp " +

@@ -18,9 +18,6 @@ var keptExplanations = map[spec.KeptReason]string{
 	spec.KeptUnknownPlan: "A saved plan from another directory moves it to another resource, and Terraform does not report which plan it is " +
 		"applying. If this configuration no longer has the object, import it and destroy it again. To " +
 		"identify saved plans, set plan_id in the provider block.",
-	spec.KeptStaged: "Several plans contain this destroy, and the director follows one with further writes, so the previous " +
-		"configuration still serves. If this apply does not make them, the change takes effect after 10 minutes, and only if the " +
-		"service can do without the server. To identify saved plans, set plan_id in the provider block.",
 	spec.KeptHasServers: "It still has real servers of other Terraform resources. The director deletes it when the " +
 		"last of them is destroyed.",
 }

@@ -342,7 +342,7 @@ func instanceSchema(ctx context.Context) schema.Schema {
 				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
 			"recommended": attribute.Bool(true, "Whether the directors [derive the safe value](../guides/guarantee.md#defaults) of `yield_on`, "+
 				"`drain_timeout`, `checksum_compatibility` and a tracker's `weight` and `proves_service` where you omit them. `false` is "+
-				"plain VRRP, which an agent of 0.9.0 requires."),
+				"plain VRRP."),
 			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its check succeeds"),
 			"yield_on": schema.SetAttribute{
 				ElementType: types.StringType,
