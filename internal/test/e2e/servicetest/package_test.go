@@ -97,7 +97,7 @@ func (p *pair) installUnderPolicy(t *testing.T) {
 
 // rejectOlderPackage tries to downgrade to an agent that does not know the layout of the state.
 func (p *pair) rejectOlderPackage(t *testing.T) {
-	installFile(t, p.d1, packageWith(t, "0.9.0", "newest=", "newest=0 # "), "/root/older.deb", 0o644)
+	installFile(t, p.d1, packageWith(t, "0.10.0", "newest=", "newest=0 # "), "/root/older.deb", 0o644)
 	output := shell(t, p.d1, `
 		before=$(systemctl show --property=MainPID --value lvs-agent)
 		! apt-get install --yes --allow-downgrades /root/older.deb 2>&1

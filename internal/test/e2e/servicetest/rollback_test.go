@@ -18,15 +18,18 @@ const (
 	rollbackGuide = "../../../../templates/guides/runbooks.md.tmpl"
 
 	// The guides upgrade from the previous release to nextRelease, for which the tests build this tree as builtVersion.
-	nextRelease  = "0.10.0"
+	nextRelease  = "0.11.0"
 	builtVersion = "1.0.0"
+
+	drainedServer = "192.0.2.22:7"
 )
 
-// The providers change in the order that the guide gives: the previous one manages the pair until both agents are new.
+// The providers change in the order that the guide gives: the previous one manages the pair until both agents are new. The
+// previous release then continues with the state file that this version has written.
 func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 	testmark.Long(t)
 	t.Parallel()
-	p := newReleasedPair(t, "sync.tf")
+	p := newReleasedPair(t)
 	defer p.logJournals(t)
 	wantNoLoss := openEchoTraffic(t, p.clientHost)
 
@@ -36,37 +39,46 @@ func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 
 	p.upgrade(t, p.d1)
 	p.changeWeights(t, p.oldTerraform, 3)
-	p.applyRecommended(t) // recommended, which is the new provider's default
-
-	p.turnOffRecommended(t)
-	p.applyRecommended(t)
-	p.rollBack(t, p.d2, "Roll back the agent")
+	p.wantNoChanges(t, "terraform")
 	p.changeWeights(t, "terraform", 4)
+
+	p.onBoth(t, "lvs-agent drain --local "+drainedServer)
+	p.failOver(t)
 	p.rollBack(t, p.d1, "Roll back the agent")
+	shell(t, p.d1, "systemctl restart lvs-agent") // without a handover, only the state file has the failover
+	p.waitUntilWell(t)
+	p.rollBack(t, p.d2, "Roll back the agent")
+	p.wantStateKept(t)
+
+	p.onBoth(t, "lvs-agent drain --local --undo "+drainedServer)
+	p.undoFailover(t)
+	p.changeWeights(t, p.oldTerraform, 5)
 
 	wantNoLoss()
 	p.wantNoChanges(t, "terraform")
 }
 
 // The connections are opened while nothing syncs them, and then pass from the default sync to that of the runbook.
-func TestUpgradeToTheDefaultsAndRollbackBreakNoConnection(t *testing.T) {
+func TestUpgradeToTheDefaultsAndRollbackWithoutTheStateBreakNoConnection(t *testing.T) {
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
 	t.Parallel()
-	p := newReleasedPair(t)
+	const plain = "plain_override.tf"
+	p := newReleasedPair(t, plain)
 	defer p.logJournals(t)
 	wantNoLoss := openEchoTraffic(t, p.clientHost)
 
 	p.upgrade(t, p.d2)
 	p.upgrade(t, p.d1)
-	p.applyRecommended(t)
+	must(t, os.Remove(filepath.Join(p.guide.shell.Dir(), plain)))
+	p.guide.run(t, guideCommand{prompt: "$", line: "terraform apply", prints: "0 added, 2 changed, 0 destroyed"})
+	p.wantNoChanges(t, "terraform")
 	p.failOverAndBack(t)
 
 	p.addFile(t, "sync.tf")
 	p.guide.run(t, guideCommand{prompt: "$", line: "terraform apply", prints: "1 added, 0 changed, 0 destroyed"})
-	p.turnOffRecommended(t)
-	p.applyRecommended(t)
-	p.rollBack(t, p.d2, "Roll back the agent")
-	p.rollBack(t, p.d1, "Roll back the agent")
+	p.rollBack(t, p.d2, "Roll back without the state")
+	p.changeWeights(t, "terraform", 2)
+	p.rollBack(t, p.d1, "Roll back without the state")
 
 	wantNoLoss()
 	p.wantNoChanges(t, "terraform")
@@ -80,14 +92,13 @@ func TestRollbackFromABackupBreaksNoConnection(t *testing.T) {
 	wantNoLoss := openEchoTraffic(t, p.clientHost)
 
 	p.upgrade(t, p.d2)
+	p.failOverAndBack(t)
 	p.upgrade(t, p.d1)
 	p.rollBack(t, p.d2, "Roll back from a backup")
 	p.rollBack(t, p.d1, "Roll back from a backup")
 
 	wantNoLoss()
 	p.wantNoChanges(t, p.oldTerraform)
-	p.guide.run(t, guideCommand{prompt: "$", line: "! terraform plan 2>&1", prints: "the agent is too old"})
-	p.turnOffRecommended(t)
 	p.wantNoChanges(t, "terraform")
 }
 
@@ -99,6 +110,8 @@ type releasedPair struct {
 	clientHost *lab.Host
 	// oldTerraform is the command that runs Terraform with the provider of the previous release.
 	oldTerraform string
+	// holder is the director that should have the VIP.
+	holder string
 }
 
 // newReleasedPair applies the echo service, and these other files of testdata.
@@ -106,7 +119,7 @@ func newReleasedPair(t *testing.T, files ...string) *releasedPair {
 	t.Helper()
 	old, oldTerraform := releasedPackage(t), withReleasedProvider(t)+"terraform"
 	network := lab.Start(t)
-	p := &releasedPair{pair: bootPair(t, network, nil), oldTerraform: oldTerraform}
+	p := &releasedPair{pair: bootPair(t, network, nil), oldTerraform: oldTerraform, holder: "d1"}
 	defer p.logJournals(t)
 
 	p.joinAgentsOf(t, old)
@@ -157,18 +170,53 @@ func (p *releasedPair) follow(t *testing.T, m *machine.Machine, commands []guide
 	}
 
 	shell(t, m, `lvs-agent status --json | grep '"version":"`+version+`"'`)
-	p.waitForHolder(t, "d1")
+	p.waitForHolder(t, p.holder)
 	p.waitUntilWell(t)
 }
 
 // failOverAndBack moves the VIP in both directions, so that in a mixed pair each version takes over from the other.
 func (p *releasedPair) failOverAndBack(t *testing.T) {
 	t.Helper()
+	p.failOver(t)
+	p.undoFailover(t)
+}
+
+func (p *releasedPair) failOver(t *testing.T) {
+	t.Helper()
 	shell(t, p.d1, "lvs-agent failover web")
-	p.waitForHolder(t, "d2")
+	p.holder = "d2"
+	p.waitForHolder(t, p.holder)
+}
+
+func (p *releasedPair) undoFailover(t *testing.T) {
+	t.Helper()
 	shell(t, p.d1, "lvs-agent failover --undo web")
-	p.waitForHolder(t, "d1")
+	p.holder = "d1"
+	p.waitForHolder(t, p.holder)
 	p.waitUntilWell(t)
+}
+
+func (p *releasedPair) onBoth(t *testing.T, script string) {
+	t.Helper()
+	for _, m := range p.running {
+		shell(t, m, script)
+	}
+}
+
+// wantStateKept checks that the directors still have the drain and the failover, and that no agent has failed to read a ledger.
+func (p *releasedPair) wantStateKept(t *testing.T) {
+	t.Helper()
+	for _, m := range p.running {
+		if table := shell(t, m, "ipvsadm -Sn"); !strings.Contains(table, "-r "+drainedServer+" -g -w 0\n") {
+			t.Errorf("%s has lost the drain:\n%s", m.Name(), table)
+		}
+		if journal := shell(t, m, "journalctl --unit=lvs-agent"); strings.Contains(journal, "read the ledger of") {
+			t.Errorf("%s cannot read a ledger", m.Name())
+		}
+	}
+	if status := shell(t, p.d1, "lvs-agent status --json"); !strings.Contains(status, `"failover":true`) {
+		t.Errorf("d1 has lost the failover:\n%s", status)
+	}
 }
 
 // changeWeights applies a new weight for both real servers, which must reach the kernel of both directors.
@@ -184,21 +232,6 @@ func (p *releasedPair) changeWeights(t *testing.T, terraform string, weight int)
 		}
 	}
 	p.wantNoChanges(t, terraform)
-}
-
-// turnOffRecommended edits the configuration as the runbook requires. The provider of the previous release rejects the result.
-func (p *releasedPair) turnOffRecommended(t *testing.T) {
-	t.Helper()
-	const override = "resource \"lvs_virtual_server\" \"echo\" {\n  recommended = false\n}\n" +
-		"resource \"lvs_vrrp_instance\" \"web\" {\n  recommended = false\n}\n"
-	must(t, os.WriteFile(filepath.Join(p.guide.shell.Dir(), "recommended_override.tf"), []byte(override), 0o600))
-}
-
-// applyRecommended runs the new provider, which must update the instance and the virtual server, and then plan nothing.
-func (p *releasedPair) applyRecommended(t *testing.T) {
-	t.Helper()
-	p.guide.run(t, guideCommand{prompt: "$", line: "terraform apply", prints: "0 added, 2 changed, 0 destroyed"})
-	p.wantNoChanges(t, "terraform")
 }
 
 func (p *releasedPair) wantNoChanges(t *testing.T, terraform string) {
