@@ -17,10 +17,10 @@ import (
 const (
 	guide = "templates/guides/installation.md.tmpl"
 	// copyCheckout creates ~/origin, a repository with the checkout's current sources. They count as unreleased whatever the
-	// checkout is, so that each commit has a version of its own.
+	// checkout is, so that each commit has a version of its own. The provider rejects an agent before version.Oldest.
 	copyCheckout = `mkdir origin; cd origin
 		cp -r "$CHECKOUT"/{GNUmakefile,LICENSE,.gitignore,go.mod,go.sum,main.go,agent,internal,provider,examples} .
-		rm internal/tools/last-release; echo 0.9.0 >internal/tools/next-version
+		rm internal/tools/last-release; echo 0.11.0 >internal/tools/next-version
 		git init -q; git add .; git commit -qm source`
 	// cli makes the documented commands run the tool under test.
 	cli = `terraform() { "$CLI" "$@"; }` + "\n"
@@ -136,7 +136,7 @@ func upgrade(t *testing.T, u *user) {
 	t.Helper()
 	u.run(t, `cd src; GIT_COMMITTER_DATE=2021-01-01T00:00:00Z git commit -qam later; make install`)
 	u.run(t, cli+`cd work; terraform validate; rm -r .terraform; terraform init -lockfile=readonly`, commitVersion)
-	u.run(t, cli+`cd work; terraform init -upgrade; terraform validate`, "0.8.20210101000000")
+	u.run(t, cli+`cd work; terraform init -upgrade; terraform validate`, "0.10.20210101000000")
 }
 
 // useMirror follows the guide's section for teams, with this platform.

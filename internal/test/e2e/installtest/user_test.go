@@ -13,7 +13,7 @@ const (
 	root = "../../../.."
 	// commitTime is the time of the test repositories' first commit, and commitVersion the provider version that it yields.
 	commitTime    = "2020-01-02T05:04:05+02:00"
-	commitVersion = "0.8.20200102030405"
+	commitVersion = "0.10.20200102030405"
 )
 
 // user runs shell scripts in an empty home directory. Only PATH and Go's toolchain and caches are inherited.
