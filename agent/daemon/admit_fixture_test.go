@@ -116,7 +116,10 @@ func startAgent(t *testing.T, state *store.Store, changes ...func(*servingAgent,
 			change(a, p)
 		}
 	})
-	a.sys.Verifier.Forwarding = a.sys.Settings.Forwarding
+	if !a.sys.Host.Forwards {
+		a.sys.Verifier.Forwarding = a.sys.Settings.Forwarding
+		a.sys.Verifier.ForwardsResponses = func(spec.Desired, string) bool { return a.sys.Settings.Forwards(spec.IPv4) }
+	}
 	begin(t, a.Agent)
 	<-a.Started()
 	return a

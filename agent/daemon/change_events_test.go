@@ -39,8 +39,8 @@ func TestEventsDescribeAcceptedAndRejectedChanges(t *testing.T) {
 			rejected + `(health_check.http.path: "/v1" -> "/typo?(hidden)")` + stops + "real server 192.0.2.21:80 fails the health check: " +
 				"status 404. The current check passes, so review health_check.http.path",
 			rejected + "(quorum.weight: 1 -> 9)" + stops + "the healthy primary servers would have weight 5, and the quorum needs 9",
-			rejected + `(forwarding_method: "dr" -> "nat")` + stops + "nat needs IP forwarding, which is off. Set sysctls.ip_forward = true " +
-				"in lvs_ipvs_settings, in an earlier apply or with depends_on",
+			rejected + `(forwarding_method: "dr" -> "nat")` + stops + "nat needs IP forwarding, which is off, or will be after a " +
+				"reboot. Set sysctls.ip_forward = true in lvs_ipvs_settings, in an earlier apply or with depends_on",
 		}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
