@@ -58,6 +58,10 @@ func TestWeightsOverrideAFailoverForALaterFailure(t *testing.T) {
 	restart := func(c *cluster) { c.restartAgent(c.d1) }
 	unplug := func(d *director) { d.running.Load().links.SetFailure("eth1", "interface eth1 has no carrier") }
 	successorLosesLink := func(c *cluster) { unplug(c.d2) }
+	linkReturns := func(c *cluster) {
+		c.d2.running.Load().links.SetFailure("eth1", "")
+		time.Sleep(5 * time.Second)
+	}
 	bothLoseIt := func(c *cluster) {
 		unplug(c.d2)
 		time.Sleep(time.Second)
@@ -71,6 +75,7 @@ func TestWeightsOverrideAFailoverForALaterFailure(t *testing.T) {
 	}{
 		"the successor loses a link": {steps{failOver, successorLosesLink}, "d1"},
 		"after a restart":            {steps{failOver, restart, successorLosesLink}, "d1"},
+		"the link returns":           {steps{failOver, successorLosesLink, linkReturns}, "d2"},
 		"it was lost before":         {steps{successorLosesLink, failOver, restart}, "d2"},
 		"both lose it":               {steps{failOver, bothLoseIt}, "d2"},
 	} {
@@ -90,4 +95,25 @@ func TestWeightsOverrideAFailoverForALaterFailure(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestASharedFailureOfASlowCheckUndoesNoFailover(t *testing.T) {
+	gateway := proxyPair("", "tcp  = { port = 80 }", `command = ["/run/scripts/test", "!", "-e", "/run/gateway"]`, "fall = 2", `interval = "10s"`,
+		"weight = -60", "weight = -20, proves_service = false")
+
+	withCluster(t, 2, gateway, func(c *cluster) {
+		c.call(c.d1, http.MethodPost, "/failover", "")
+		time.Sleep(time.Minute)
+
+		// The directors' checks are out of step, so d1 sees the failure up to an interval later.
+		c.failScript(c.d2, "gateway")
+		for c.status(c.d2).VRRPInstances["web"].EffectivePriority == 100 {
+			time.Sleep(time.Second / 2)
+		}
+		c.failScript(c.d1, "gateway")
+
+		if took := c.measure(time.Minute); took.takeovers > 0 {
+			c.t.Errorf("%s, and %s is active", took, c.holder())
+		}
+	})
 }

@@ -37,6 +37,7 @@ func (f facts) caseOf(q question, partner rules.Standing) rules.Case {
 		c.Holder, c.Candidate = own, partner
 		c.SinceElection, c.HoldDown = q.elapsed, yieldsFrom
 		c.Unsynced, c.HasWeakened = f.unsyncedPeers(), f.terms.hasWeakened(q.object)
+		c.AwaitsTrackers = f.awaitsTrackers
 	}
 
 	if q.object.Kind == spec.KindVRRPInstance {

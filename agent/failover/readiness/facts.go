@@ -41,8 +41,9 @@ type facts struct {
 	blockingHook func(instance string) string
 	// resigned has the groups that have already been given up for the present stop of their service.
 	resigned map[spec.Subject]bool
-	// terms is set only for a yield.
-	terms terms
+	// awaitsTrackers is set only for a resumption, and terms only for a yield.
+	awaitsTrackers bool
+	terms          terms
 }
 
 func (f facts) cluster() serving.Cluster {

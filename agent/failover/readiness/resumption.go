@@ -11,11 +11,19 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// A director that has failed over takes the VIPs back from a failing successor. If that one may only be overloaded, the
-// operator's request is suspended, and resumes when a successor has recovered. After any other failure it ends.
+// A director that has failed over takes the VIPs back from a failing successor. If that one may only be overloaded, or a
+// tracker has lowered its priority, the operator's request is suspended, and resumes when a successor has recovered. After any other failure it ends.
 
 // resumeTimeout allows for the transfer of the newest connections. The other objects wait meanwhile.
 const resumeTimeout = 8 * time.Second
+
+// suspension is why a failover is suspended. The zero value means that it is not.
+type suspension int
+
+const (
+	forOverload suspension = iota + 1
+	forTrackers
+)
 
 // Failovers are the operator's requests.
 type Failovers interface {
@@ -32,9 +40,9 @@ func (y *Yielder) isRecalled(object spec.Subject) bool {
 
 func (y *Yielder) forgetSuspensions() {
 	if y.suspended == nil {
-		y.suspended = map[string]bool{}
+		y.suspended = map[string]suspension{}
 	}
-	maps.DeleteFunc(y.suspended, func(instance string, _ bool) bool { return !y.Failovers.Recalled(instance) })
+	maps.DeleteFunc(y.suspended, func(instance string, _ suspension) bool { return !y.Failovers.Recalled(instance) })
 }
 
 // resumeFailover ends or resumes the failover of a recalled instance, or returns why it stays suspended.
@@ -44,15 +52,13 @@ func (y *Yielder) resumeFailover(ctx context.Context, f facts, instance string, 
 		return rules.Decision{}
 	}
 
-	mayRecover := func(s rules.Standing) bool {
-		return s.MayBeOverloaded() && s.SeeksSuccessor() && s.FailedTakeover == ""
-	}
-	if !y.suspended[instance] && len(r.Others(mayRecover)) == 0 {
+	y.suspended[instance] = cmp.Or(y.suspended[instance], suspensionFor(r))
+	if y.suspended[instance] == 0 {
 		_ = y.Failovers.EndFailover(instance) // an instance that does not run has no failover
 		return rules.Decision{}
 	}
-	y.suspended[instance] = true
 
+	f.awaitsTrackers = y.suspended[instance] == forTrackers
 	c := f.request(instance, rules.Resumption)
 	if c.isDue() {
 		moves.Go(func() {
@@ -68,4 +74,23 @@ func (y *Yielder) resumeFailover(ctx context.Context, f facts, instance string, 
 	c.Fix = spec.FixByRunning("to keep the VIPs on "+f.own.Name+", run there", "lvs-agent failover --undo "+instance)
 	c.Failover = spec.Step{} // it belongs to the replaced fix
 	return c.Decision
+}
+
+// suspensionFor returns the failure of a successor from which it may recover.
+func suspensionFor(r rules.Ranking) suspension {
+	own, _ := r.Own()
+	isOverloaded := func(s rules.Standing) bool {
+		return s.MayBeOverloaded() && s.SeeksSuccessor() && s.FailedTakeover == ""
+	}
+	isOutweighed := func(s rules.Standing) bool {
+		return s.IsOutweighedBy(own.Member) && !s.HasStopped() && s.FailedTakeover == ""
+	}
+
+	switch {
+	case len(r.Others(isOverloaded)) > 0:
+		return forOverload
+	case len(r.Others(isOutweighed)) > 0:
+		return forTrackers
+	}
+	return 0
 }

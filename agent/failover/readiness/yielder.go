@@ -62,7 +62,7 @@ type Yielder struct {
 	servers  int
 	// resigned is that of facts, and suspended has the instances whose failover resumes when a successor recovers.
 	resigned  map[spec.Subject]bool
-	suspended map[string]bool
+	suspended map[string]suspension
 }
 
 func (y *Yielder) woken() chan struct{} {

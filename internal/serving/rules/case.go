@@ -34,6 +34,8 @@ type Case struct {
 	HasResigned bool
 	// HasWeakened means that the holder's trackers have lowered its priority since its election.
 	HasWeakened bool
+	// AwaitsTrackers means that the failover to resume was suspended for such a loss of its successor.
+	AwaitsTrackers bool
 
 	// Unsynced is why the candidate lacks the open connections, and Incomplete why it may lack services that it is about to get.
 	Unsynced, Incomplete string

@@ -3,6 +3,7 @@ package rules
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -73,6 +74,28 @@ func (m Member) Preemption() (preempts bool, delay spec.Duration) {
 // LostPriority returns how much priority the member's trackers cost it.
 func (m Member) LostPriority() int { return max(m.BestPriority()-m.Status.EffectivePriority, 0) }
 
+// IsOutweighedBy reports whether the member's trackers cost it more priority than those of another one.
+func (m Member) IsOutweighedBy(other Member) bool { return m.LostPriority() > other.LostPriority() }
+
+// noticeTime returns how much later another director may first see a failure of the member's trackers, if they share it.
+func (m Member) noticeTime() time.Duration {
+	longest := FillPause
+	for _, v := range m.group() {
+		for name, t := range v.TrackScripts {
+			script := m.Director.CheckScripts[name]
+			if t.PriorityChange(script.Status.Passing) < t.PriorityChange(!script.Status.Passing) {
+				longest = max(longest, script.Spec.Interval.Std()+script.Spec.Timeout.Std())
+			}
+		}
+		for name := range v.TrackVirtualServers {
+			if service := m.Director.VirtualServers[name]; service.Status.State != spec.ServiceUp {
+				longest = max(longest, RecoveryTime(service))
+			}
+		}
+	}
+	return min(longest, MaxUncertain)
+}
+
 // failsUnlike reports whether a tracker counts against the member but not against the other one. A tracker that fails
 // on both is no reason to move the VIPs.
 func (m Member) failsUnlike(other Member) bool {
@@ -86,7 +109,7 @@ func (m Member) failsUnlike(other Member) bool {
 		}
 	}
 
-	return m.LostPriority() > other.LostPriority()
+	return m.IsOutweighedBy(other)
 }
 
 // hasScriptAboutToFail reports whether the last run of a tracked script has failed, although that does not count yet.

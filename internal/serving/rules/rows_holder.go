@@ -117,7 +117,7 @@ func (c Case) yieldInPlaceOfPreemption() Decision {
 
 	_, delay := c.Candidate.Preemption()
 	detail := "a tracker has lowered this director's priority, and not that of director " + c.Candidate.Name
-	return move(detail).urgently().after(max(FillPause, delay.Std()) - c.Lasted).endedBy(c.Holder.listTrackers())
+	return move(detail).urgently().after(max(c.Holder.noticeTime(), delay.Std()) - c.Lasted).endedBy(c.Holder.listTrackers())
 }
 
 // weightsOverrideFailover reports whether only its failover keeps the candidate from preempting a holder whose tracker has failed,
@@ -130,13 +130,16 @@ func (c Case) weightsOverrideFailover() bool {
 
 	preempts, _ := candidate.Preemption()
 	outranks := candidate.Status.EffectivePriority > holder.Status.EffectivePriority
-	doesBetter := holder.LostPriority() > candidate.LostPriority() && !candidate.hasScriptAboutToFail()
+	doesBetter := holder.IsOutweighedBy(candidate.Member) && !candidate.hasScriptAboutToFail()
 	return preempts && outranks && doesBetter && !c.losesService()
 }
 
 func (c Case) moveIsRequested() Decision {
 	if c.Cause == Resumption && failsService(c.Candidate.Member) {
 		return wait(c.Candidate.Status.LocalService.Detail)
+	}
+	if c.Cause == Resumption && c.AwaitsTrackers && c.Candidate.IsOutweighedBy(c.Holder.Member) {
+		return wait("its trackers still lower its priority")
 	}
 	return move("")
 }
