@@ -26,8 +26,9 @@ type drain struct {
 	vacant bool
 	// objected is when the present run of objections began, or zero.
 	objected time.Time
-	// awaitsReturn means that the VIPs have left for a failure, and come back to their connections if that is short.
-	awaitsReturn bool
+	// awaitsReturn means that the VIPs have left for a failure, and come back to their connections if that is short. hasFailed is set
+	// once this director has been seen in fault or at a lowered priority.
+	awaitsReturn, hasFailed bool
 	// stalled counts while the service fails and a successor serves, and erred while it also responds with errors.
 	stalled, erred streak
 	delivery       delivery
@@ -106,7 +107,7 @@ func (c *Coordinator) superviseDrain(r *router, v view) {
 
 	holder, hasHolder := v.holder()
 	d.vacant = !hasHolder && !v.hearsSuccessor() && r.age() >= settleTime
-	d.awaitsReturn = r.status.Connections > 0 && c.config.ReturnPriority(r.name) > int(holder.Priority)
+	d.expectReturn(v, c.config.ReturnPriority(r.name), r.status.Connections)
 	r.status.Successor = cmp.Or(holder.director, r.status.Successor)
 	r.status.Deadline = r.moved.Add(r.timeout).Round(0)
 	abort := cmp.Or(d.judge(v, r.moved), d.judgeStall(v, failure))
@@ -130,6 +131,19 @@ func (c *Coordinator) superviseDrain(r *router, v view) {
 	case d.obstacle != "" && mustLeave:
 		c.release(r)
 	}
+}
+
+// expectReturn updates awaitsReturn. The priority of a successor that cannot be read is unknown, but a director that has never failed
+// was simply outranked.
+func (d *drain) expectReturn(v view, priority, connections int) {
+	isWeakened := v.own.State == spec.InstanceBackup && int(v.own.Priority) < priority
+	d.hasFailed = d.hasFailed || isWeakened || v.own.State == spec.InstanceFault
+
+	wouldPreempt := d.hasFailed && priority > 0
+	if holder, found := v.holder(); found {
+		wouldPreempt = priority > int(holder.Priority)
+	}
+	d.awaitsReturn = wouldPreempt && connections > 0
 }
 
 // hasExpired reports whether the connections of a drain have had their time.

@@ -117,3 +117,17 @@ func TestOnlyTheResetWaitsForTheReturnOfTheVIPs(t *testing.T) {
 		})
 	}
 }
+
+func TestWithoutTheAPIOnlyAFailedDirectorAwaitsTheReturn(t *testing.T) {
+	for priority, waits := range map[uint8]bool{100: false, 40: true} {
+		run(t, 0, func(c *cluster) {
+			c.with(func() { c.a.returnPriority, c.a.priority, c.b.unreadable = 100, priority, true })
+			c.move(c.b)
+			sleep(settleTime)
+
+			if phase := c.a.Status(c.name).Phase; (phase == spec.VIPDraining) != waits {
+				c.Errorf("at priority %d, the phase is %q", priority, phase)
+			}
+		})
+	}
+}
