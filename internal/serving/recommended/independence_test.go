@@ -12,7 +12,7 @@ import (
 )
 
 // ordinaryOptions has the alternatives for each part of a recommended service. It omits what rules a sysctl out for the whole host:
-// dh, an explicit removal of TCP servers, and recommended = false. follow turns one on, with or without the defaults.
+// dh, a hash on a firewall mark, an explicit removal of TCP servers, and recommended = false.
 var ordinaryOptions = [][]string{
 	{`"forwarding_method":"dr"`, `"forwarding_method":"nat"`, `"forwarding_method":"tunnel"`, `"forwarding_method":"nat","source_nat":{}`},
 	{`"protocol":"tcp"`, `"protocol":"sctp"`, `"protocol":"udp"`, `"protocol":"udp","on_failure":"remove"`, `"protocol":"udp","one_packet":true`},
@@ -21,6 +21,7 @@ var ordinaryOptions = [][]string{
 		`"scheduler":"mh","scheduler_flags":["mh-fallback"]`,
 	},
 	{on, `"persistence":{}`},
+	{on, `"follow":"vi"`},
 	{on, `"health_check":{"tcp":{}}`, `"quorum":{"weight":2}`, `"sorry_server":{"address":"10.0.0.9","port":80}`},
 	{on, `"notify":{"chat":{"webhook":{"url":"http://192.0.2.9/"}}}`},
 }

@@ -181,6 +181,7 @@ func TestQuiesceIsDerivedOnlyWhereClientsGain(t *testing.T) {
 	const persistent, hash = `"persistence":{}`, `"scheduler":"sh"`
 	expiry := func(value string) spec.Change { return settings(`"sysctls":{"expire_nodest_conn":` + value + `}`) }
 	follower := spec.Change{Kind: spec.KindVirtualServer, Key: "other", Value: st.Service(`"port":81`, `"follow":"vi"`)}
+	marked := st.Decode[spec.VirtualServer](on, hash, `"firewall_mark":7`, `"forwarding_method":"dr"`)
 	usual, hostExpires := recommended.Usual(), recommended.Facts{ExpiresTemplates: true, HostExpiresConnections: true}
 
 	for name, tt := range map[string]struct {
@@ -195,7 +196,9 @@ func TestQuiesceIsDerivedOnlyWhereClientsGain(t *testing.T) {
 		"a removal resets":            {st.State(st.Web(on, persistent), expiry("true")), usual, spec.Remove},
 		"it resets those of a hash":   {st.State(st.Web(on, hash), expiry("true")), usual, spec.Remove},
 		"the host makes it reset":     {st.State(st.Web(on, persistent)), hostExpires, spec.Remove},
-		"follow makes it reset":       {st.State(st.Web(on, persistent), follower), usual, spec.Remove},
+		"follow makes it reset":       {st.State(st.Web(on, persistent, `"follow":"vi"`)), usual, spec.Remove},
+		"another service follows":     {st.State(st.Web(on, persistent), follower), usual, spec.Quiesce},
+		"a mark may match UDP":        {st.With(spec.Desired{}, spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: marked}), usual, spec.Remove},
 		"the settings outrank a host": {st.State(st.Web(on, persistent), expiry("false")), hostExpires, spec.Quiesce},
 	} {
 		running, _ := recommended.Derive(tt.desired, tt.facts)

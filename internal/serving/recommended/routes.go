@@ -2,12 +2,14 @@ package recommended
 
 import (
 	"cmp"
-	"math"
 	"net/netip"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
+
+// otherTableMetric makes a route in another table lose a tie, because its policy rule may not apply to the servers.
+const otherTableMetric = 1<<31 - 1
 
 // HostRoutes looks up the routes that a director has now.
 type HostRoutes interface {
@@ -68,7 +70,7 @@ func RoutesOf(d spec.Desired, host HostRoutes) Routes {
 
 	for _, v := range virtualRoutes {
 		if !v.InMainTable() {
-			v.Metric = math.MaxInt // its policy rule may not apply to the servers
+			v.Metric = otherTableMetric
 		}
 		if v.Interface != "" {
 			r.add(v.Destination, v.Interface, v.Metric)

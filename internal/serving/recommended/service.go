@@ -27,8 +27,6 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 	}
 
-	resets := resetsWithoutDefaults(d, facts)
-
 	all := map[string]*spec.DerivedService{}
 	for name, v := range d.VirtualServers {
 		if !v.Recommended {
@@ -38,9 +36,9 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
 		derived := deriveService(&v, mayBeAnycast || causesFault[name])
 
-		// Anycast directors must agree on the fallback flag at every moment, so it stays the operator's decision.
-		sharesHash := mayBeAnycast && v.NeedsFallback()
-		if reason := reasonToQuiesce(&v, facts); reason != "" && !resets && !sharesHash {
+		// Anycast directors must agree on the fallback flag at every moment, and a firewall mark may match UDP flows.
+		hashMustRemove := v.NeedsFallback() && (mayBeAnycast || v.FirewallMark != 0)
+		if reason := reasonToQuiesce(&v, facts); reason != "" && !hashMustRemove && !resetsWithoutDefaults(d, &v, facts) {
 			derived.OnFailure, derived.Reasons["/on_failure"] = spec.Quiesce, reason
 		}
 
@@ -51,22 +49,19 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 	return all
 }
 
-// resetsWithoutDefaults reports whether expire_nodest_conn would be on without any derived value. Removing a failed server then
-// makes its clients reconnect, whereas weight 0 would leave them on it.
-func resetsWithoutDefaults(d spec.Desired, facts Facts) bool {
+// resetsWithoutDefaults reports whether a service would have expire_nodest_conn without any derived value. Removing a failed server
+// then makes its clients reconnect, whereas weight 0 would leave them on it.
+func resetsWithoutDefaults(d spec.Desired, v *spec.VirtualServer, facts Facts) bool {
 	if explicit := sysctlsOf(d).ExpireNodestConn; explicit != nil {
 		return *explicit
 	}
+	return facts.HostExpiresConnections || turnsExpiryOn(d, v)
+}
 
-	// Without multicast sync, a service with follow needs the sysctl.
-	if hasSync := d.IPVSSettings != nil && d.IPVSSettings.ConnectionSync != nil; !hasSync {
-		for _, v := range d.VirtualServers {
-			if v.Follow != "" {
-				return true
-			}
-		}
-	}
-	return facts.HostExpiresConnections
+// turnsExpiryOn reports whether a service needs expire_nodest_conn for follow, as it does without multicast sync.
+func turnsExpiryOn(d spec.Desired, v *spec.VirtualServer) bool {
+	hasSync := d.IPVSSettings != nil && d.IPVSSettings.ConnectionSync != nil
+	return v.Follow != "" && !hasSync
 }
 
 // reasonToQuiesce returns why a service that would remove a failed server can give it weight 0 instead, or "".

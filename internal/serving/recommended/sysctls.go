@@ -39,20 +39,21 @@ func SurveyOf(d spec.Desired) (s Survey) {
 
 	s.anycast = len(d.AnycastAddresses) > 0
 	for name, v := range d.VirtualServers {
-		s.add(&v, spec.RealServer{})
+		s.add(d, &v, spec.RealServer{})
 
 		for _, server := range d.RealServers[name] {
 			if hasOwnSettings := server.OnFailure != "" || server.DrainTimeout != nil || server.ForwardingMethod != ""; hasOwnSettings {
-				s.add(&v, server)
+				s.add(d, &v, server)
 			}
 		}
 	}
 	return s
 }
 
-func (s *Survey) add(v *spec.VirtualServer, server spec.RealServer) {
+func (s *Survey) add(d spec.Desired, v *spec.VirtualServer, server spec.RealServer) {
 	action, _ := v.FailureAction(server)
-	s.removes = s.removes || action == spec.Remove && v.Protocol != spec.UDP && !v.Fences(server)
+	needsExpiry := v.Protocol == spec.UDP || v.Fences(server) || turnsExpiryOn(d, v)
+	s.removes = s.removes || action == spec.Remove && !needsExpiry
 
 	if v.Recommended {
 		s.fences = s.fences || v.Fences(server)
