@@ -14,12 +14,13 @@ import (
 // saves TCP connections in a short failure. But a UDP sender with a fixed port, or any client of a deleted server, would stay there for
 // minutes. So such a server is removed with the sysctl on, which expires the connections of all removed servers.
 
-// shortFailure is how long the connections of a removed server outweigh the flows of a UDP server.
-const shortFailure = 30 * time.Second
+// idleTimeout is the kernel's default for TCP, and so how long a removed server can return to its connections. Those outweigh the
+// flows of a UDP server, because a reset cannot be undone.
+const idleTimeout = 15 * time.Minute
 
 // orphans has the servers that have left the table without their connections. An entry ends when its server returns.
 type orphans struct {
-	// connections has when a server with open connections was removed. An entry lasts for shortFailure.
+	// connections has when a server with open connections was removed. An entry lasts for idleTimeout.
 	connections map[ipvs.DestinationKey]time.Time
 	// flows has the UDP servers whose flows are to expire once connections is empty.
 	flows map[ipvs.DestinationKey]ipvs.Destination
@@ -88,7 +89,7 @@ func (o orphans) forgetReturning(ops []ipvs.Op) {
 
 // mayReturn reports whether a removed server may yet return to its open connections.
 func (o orphans) mayReturn() bool {
-	maps.DeleteFunc(o.connections, func(_ ipvs.DestinationKey, removed time.Time) bool { return time.Since(removed) >= shortFailure })
+	maps.DeleteFunc(o.connections, func(_ ipvs.DestinationKey, removed time.Time) bool { return time.Since(removed) >= idleTimeout })
 	return len(o.connections) > 0
 }
 

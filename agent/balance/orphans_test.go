@@ -75,9 +75,11 @@ func TestFlowsOfAFailedUDPServerExpire(t *testing.T) {
 	}{
 		"beside a healthy server":      {before: hasClients, now: true, later: true},
 		"beside an idle, removed one":  {before: func(h *expiryHost) { h.check(spec.Unhealthy, a) }, now: true, later: true},
-		"beside one that may return":   {before: failsWithClients, later: true},
-		"together with that one":       {before: func(h *expiryHost) { hasClients(h); h.checks.set(a, spec.Unhealthy) }, later: true},
-		"it returns before that":       {before: failsWithClients, after: func(h *expiryHost) { h.check(spec.Healthy, collector) }},
+		"beside one that may return":   {before: failsWithClients},
+		"together with that one":       {before: func(h *expiryHost) { hasClients(h); h.checks.set(a, spec.Unhealthy) }},
+		"that one returns":             {before: failsWithClients, after: func(h *expiryHost) { h.check(spec.Healthy, a) }, later: true},
+		"its connections time out":     {before: failsWithClients, after: func(*expiryHost) { time.Sleep(idleTimeout) }, later: true},
+		"both return":                  {before: failsWithClients, after: func(h *expiryHost) { h.check(spec.Healthy, a, collector) }},
 		"a plain service":              {isPlain: true},
 		"the sysctl is configured off": {before: func(h *expiryHost) { h.isConfigured = true }},
 		"beside another program": {before: func(h *expiryHost) {
@@ -105,7 +107,7 @@ func TestFlowsOfAFailedUDPServerExpire(t *testing.T) {
 				tt.after(h)
 			}
 
-			time.Sleep(shortFailure)
+			time.Sleep(time.Minute)
 			table := h.table.String()
 			h.check(spec.Healthy)
 			if later := slices.Equal(h.expired, []string{collector}); now != tt.now || later != tt.later || h.table.String() != table {

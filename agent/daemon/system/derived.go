@@ -25,6 +25,7 @@ func (s *System) Facts(d spec.Desired) recommended.Facts {
 	for _, v := range d.VirtualServers {
 		if action, _ := v.FailureAction(spec.RealServer{}); v.Recommended && action == spec.Remove && v.CanQuiesce() {
 			facts.ExpiresTemplates = s.Settings.ExpiresTemplates()
+			facts.ExpiresConnections = s.Settings.ExpiresConnections()
 			facts.HostExpiresConnections = s.Settings.HostExpiresConnections()
 			break
 		}

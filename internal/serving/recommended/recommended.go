@@ -17,14 +17,17 @@ type Facts struct {
 	CanDrain bool
 	// ExpiresTemplates means that net.ipv4.vs.expire_quiescent_template is on.
 	ExpiresTemplates bool
-	// HostExpiresConnections means that the host's operator or another program has turned net.ipv4.vs.expire_nodest_conn on.
-	HostExpiresConnections bool
+	// ExpiresConnections means that net.ipv4.vs.expire_nodest_conn is on, and HostExpiresConnections that the host's operator or
+	// another program has turned it on.
+	ExpiresConnections, HostExpiresConnections bool
 	// Addresses are its own, without the VIPs.
 	Addresses []netip.Addr
 }
 
 // Usual returns the facts of a director in a working pair, for a caller that knows none.
-func Usual() Facts { return Facts{HasPartners: true, CanDrain: true, ExpiresTemplates: true} }
+func Usual() Facts {
+	return Facts{HasPartners: true, CanDrain: true, ExpiresTemplates: true, ExpiresConnections: true}
+}
 
 // Values has what is derived, by object. An object without any derived value has no entry.
 type Values struct {

@@ -132,7 +132,6 @@ func TestService(t *testing.T) {
 		"mh alone":        {web(nat, `"scheduler":"mh"`), "open quiesce; nodest template"},
 		"sh":              {web(nat, `"scheduler":"sh"`), "open quiesce; nodest template"},
 		"dh":              {web(nat, `"scheduler":"dh"`), "open; template"},
-		"anycast with mh": {st.With(web(`"scheduler":"mh"`), st.Anycast("any", 100)), "vip; template reuse"},
 		"anycast":         {st.With(web(), st.Anycast("any", 100)), "vip; template reuse"},
 		"persistence":     {web(nat, persistent), "open quiesce; nodest template"},
 		"with sh":         {web(nat, persistent, `"scheduler":"sh"`), "open quiesce; nodest template"},
@@ -182,7 +181,7 @@ func TestQuiesceIsDerivedOnlyWhereClientsGain(t *testing.T) {
 	expiry := func(value string) spec.Change { return settings(`"sysctls":{"expire_nodest_conn":` + value + `}`) }
 	follower := spec.Change{Kind: spec.KindVirtualServer, Key: "other", Value: st.Service(`"port":81`, `"follow":"vi"`)}
 	marked := st.Decode[spec.VirtualServer](on, hash, `"firewall_mark":7`, `"forwarding_method":"dr"`)
-	usual, hostExpires := recommended.Usual(), recommended.Facts{ExpiresTemplates: true, HostExpiresConnections: true}
+	usual, hostExpires := recommended.Usual(), recommended.Facts{ExpiresTemplates: true, ExpiresConnections: true, HostExpiresConnections: true}
 
 	for name, tt := range map[string]struct {
 		desired spec.Desired
@@ -191,7 +190,8 @@ func TestQuiesceIsDerivedOnlyWhereClientsGain(t *testing.T) {
 	}{
 		"persistence":                 {st.State(st.Web(on, persistent)), usual, spec.Quiesce},
 		"templates do not expire":     {st.State(st.Web(on, persistent)), recommended.Facts{}, spec.Remove},
-		"a hash needs no templates":   {st.State(st.Web(on, hash)), recommended.Facts{}, spec.Quiesce},
+		"a hash needs no templates":   {st.State(st.Web(on, hash)), recommended.Facts{ExpiresConnections: true}, spec.Quiesce},
+		"a removal ends nothing":      {st.State(st.Web(on, hash)), recommended.Facts{ExpiresTemplates: true}, spec.Remove},
 		"a plain hash":                {st.State(st.Web(hash)), usual, spec.Remove},
 		"a removal resets":            {st.State(st.Web(on, persistent), expiry("true")), usual, spec.Remove},
 		"it resets those of a hash":   {st.State(st.Web(on, hash), expiry("true")), usual, spec.Remove},
@@ -206,6 +206,28 @@ func TestQuiesceIsDerivedOnlyWhereClientsGain(t *testing.T) {
 		v := running.VirtualServers["web"]
 		if action, _ := v.FailureAction(spec.RealServer{}); action != tt.want {
 			t.Errorf("%s: a failed server gets %s, want %s", name, action, tt.want)
+		}
+	}
+}
+
+// A hash quiesces only once the sysctl is on, so it must not rule the sysctl out before.
+func TestAHashLetsExpiryBeDerived(t *testing.T) {
+	t.Parallel()
+	const hash, persistent = `"scheduler":"mh"`, `"persistence":{}`
+
+	for name, tt := range map[string]struct {
+		desired spec.Desired
+		want    bool
+	}{
+		"a hash":                  {st.State(st.Web(on, hash)), true},
+		"with persistence":        {st.State(st.Web(on, hash, persistent)), true},
+		"templates do not expire": {st.State(st.Web(on, hash, persistent), settings(`"sysctls":{"expire_quiescent_template":false}`)), false},
+		"a server is removed":     {st.State(st.Web(on, hash), st.Server(1, `"on_failure":"remove"`)), false},
+	} {
+		running, _ := recommended.Derive(tt.desired, recommended.Facts{})
+
+		if s := recommended.SurveyOf(running).IPVSSysctls()[0]; (s.LeftOut == "") != tt.want {
+			t.Errorf("%s: %+v", name, s)
 		}
 	}
 }

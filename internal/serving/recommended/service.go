@@ -35,10 +35,7 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 
 		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
 		derived := deriveService(&v, mayBeAnycast || causesFault[name])
-
-		// Anycast directors must agree on the fallback flag at every moment, and a firewall mark may match UDP flows.
-		hashMustRemove := v.NeedsFallback() && (mayBeAnycast || v.FirewallMark != 0)
-		if reason := reasonToQuiesce(&v, facts); reason != "" && !hashMustRemove && !resetsWithoutDefaults(d, &v, facts) {
+		if reason := reasonToQuiesce(&v, facts); reason != "" && !resetsWithoutDefaults(d, &v, facts) {
 			derived.OnFailure, derived.Reasons["/on_failure"] = spec.Quiesce, reason
 		}
 
@@ -64,19 +61,26 @@ func turnsExpiryOn(d spec.Desired, v *spec.VirtualServer) bool {
 	return v.Follow != "" && !hasSync
 }
 
-// reasonToQuiesce returns why a service that would remove a failed server can give it weight 0 instead, or "".
+// reasonToQuiesce returns why a service that would remove a failed server gives it weight 0 instead, or "".
 func reasonToQuiesce(v *spec.VirtualServer, facts Facts) string {
 	action, _ := v.FailureAction(spec.RealServer{})
+	keepsPersistentClients := v.Persistence != nil && !facts.ExpiresTemplates
+
 	switch {
-	case action == spec.Quiesce, v.OnFailure != "", !v.CanQuiesce():
+	case action == spec.Quiesce, v.OnFailure != "", !v.CanQuiesce(), keepsPersistentClients:
 		return ""
-	case v.Persistence == nil:
-		return "the scheduler's fallback flag moves new clients, so open connections can finish"
-	case facts.ExpiresTemplates:
+	case !v.NeedsFallback():
 		return "expire_quiescent_template moves persistent clients, so open connections can finish"
+
+	// Without that sysctl, a removal keeps the connections too, and weight 0 would keep a client with a fixed port for good.
+	case facts.ExpiresConnections && mayBorrowFallback(v):
+		return "with expire_nodest_conn, a removal would end the open connections in a short failure"
 	}
 	return ""
 }
+
+// mayBorrowFallback is false for a firewall mark, which may match UDP flows. Those stay on a server with weight 0.
+func mayBorrowFallback(v *spec.VirtualServer) bool { return v.NeedsFallback() && v.FirewallMark == 0 }
 
 // deriveService takes withdrawsVIP for a service whose failure is meant to take its VIP off the director.
 func deriveService(v *spec.VirtualServer, withdrawsVIP bool) spec.DerivedService {

@@ -53,7 +53,7 @@ func SurveyOf(d spec.Desired) (s Survey) {
 func (s *Survey) add(d spec.Desired, v *spec.VirtualServer, server spec.RealServer) {
 	action, _ := v.FailureAction(server)
 	needsExpiry := v.Protocol == spec.UDP || v.Fences(server) || turnsExpiryOn(d, v)
-	s.removes = s.removes || action == spec.Remove && !needsExpiry
+	s.removes = s.removes || action == spec.Remove && !needsExpiry && !quiescesWithExpiry(d, v, server)
 
 	if v.Recommended {
 		s.fences = s.fences || v.Fences(server)
@@ -61,6 +61,14 @@ func (s *Survey) add(d spec.Desired, v *spec.VirtualServer, server spec.RealServ
 		s.translates = s.translates || server.Method(v) == spec.NAT
 	}
 }
+
+// quiescesWithExpiry reports whether a hash stops removing a failed server once ExpireNodestConn is on.
+func quiescesWithExpiry(d spec.Desired, v *spec.VirtualServer, server spec.RealServer) bool {
+	keepsPersistentClients := v.Persistence != nil && isOff(sysctlsOf(d).ExpireQuiescentTemplate)
+	return mayBorrowFallback(v) && v.Resolve(server).OnFailure == "" && !keepsPersistentClients
+}
+
+func isOff(setting *bool) bool { return setting != nil && !*setting }
 
 // Fences reports whether a fence needs ExpireNodestConn, which then outranks other programs' services.
 func (s Survey) Fences() bool { return s.fences && !s.anycast }
@@ -102,9 +110,7 @@ func (s Survey) IPVSSysctls() []spec.DerivedSysctl {
 // DerivesForwarding reports whether a director enables the forwarding that a virtual server's nat servers need. That of IPv6 is
 // host-wide, so it stays the operator's decision.
 func DerivesForwarding(d spec.Desired, v *spec.VirtualServer) bool {
-	explicit := sysctlsOf(d).IPForward
-	isRefused := explicit != nil && !*explicit
-	return v.Recommended && v.AddressFamily() == spec.IPv4 && !isRefused
+	return v.Recommended && v.AddressFamily() == spec.IPv4 && !isOff(sysctlsOf(d).IPForward)
 }
 
 // Forwarding is the setting of an interface that lets the host forward what arrives on it.
