@@ -1,0 +1,64 @@
+package matrix
+
+import "slices"
+
+// knownFailure is a fault of the product that is understood, and not fixed yet. It must be as narrow as its cause, so that it hides
+// no other fault. The list is empty in a release.
+type knownFailure struct {
+	cause   string
+	kinds   []Kind
+	appears func(Row) bool
+}
+
+var knownFailures = []knownFailure{
+	{
+		cause: "wrr gives a stalled server its full share, while wlc avoids its waiting connections",
+		kinds: []Kind{LosesMore},
+		appears: func(r Row) bool {
+			isScheduled := r.Has(DefaultScheduler) && r.Has(NoPersistence) && r.Has(Short, ReusedPorts)
+			return isScheduled && r.Has(Stall) && !r.Has(HTTPCheck)
+		},
+	},
+	{
+		cause:   "a server that is gone gets weight 0, and the clients of its open connections are not reset",
+		kinds:   []Kind{Strands},
+		appears: func(r Row) bool { return r.Has(Lasting) && r.Has(Silence) && !r.Has(ExpiresConnections) },
+	},
+	{
+		cause:   "the kernel reports new connections to sync only after up to 2 s, so a crash loses them",
+		kinds:   []Kind{BreaksNew},
+		appears: func(r Row) bool { return r.Has(Lasting) && r.Has(Crash) },
+	},
+	{
+		cause:   "any hook of a virtual server turns the derived fail-open off",
+		kinds:   []Kind{CostsRequests, Strands},
+		appears: func(r Row) bool { return r.Has(Webhook) && r.Has(PageMoves) },
+	},
+	{
+		cause:   "conntrack is not derived for nat, so a stateful firewall drops the servers' responses",
+		kinds:   []Kind{NeverServes},
+		appears: func(r Row) bool { return r.Has(NAT) && r.Has(Firewall) },
+	},
+	{
+		cause:   "after a move, conntrack does not know the open nat connections, so a stateful firewall drops their packets",
+		kinds:   []Kind{CostsRequests, Breaks, Strands},
+		appears: func(r Row) bool { return r.Has(NAT) && r.Has(Conntrack) && r.Has(Lasting) && r.Has(Failover) },
+	},
+	{
+		cause:   "forwarding is not derived for IPv6 nat servers, and the service is accepted without it",
+		kinds:   []Kind{NeverServes},
+		appears: func(r Row) bool { return r.Has(NoIPv6Forward) },
+	},
+}
+
+// KnownCause returns the cause of a finding that is listed as known, or "".
+func KnownCause(r Row, f Finding) string { return causeAmong(knownFailures, r, f) }
+
+func causeAmong(all []knownFailure, r Row, f Finding) string {
+	for _, known := range all {
+		if f.Side == Defaults && slices.Contains(known.kinds, f.Kind) && known.appears(r) {
+			return known.cause
+		}
+	}
+	return ""
+}
