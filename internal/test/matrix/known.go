@@ -40,8 +40,8 @@ var knownFailures = []knownFailure{
 		appears: func(r Row) bool { return r.Has(NAT) && r.Has(Firewall) },
 	},
 	{
-		cause:   "after a move, conntrack does not know the open nat connections, so a stateful firewall drops their packets",
-		kinds:   []Kind{CostsRequests, Breaks, Strands},
+		cause:   "when the VIP returns, conntrack has stale TCP windows for the open nat connections, so a stateful firewall drops their packets",
+		kinds:   []Kind{LosesMore, CostsRequests, Strands, MissesOutage},
 		appears: func(r Row) bool { return r.Has(NAT) && r.Has(Conntrack) && r.Has(Lasting) && r.Has(Failover) },
 	},
 	{

@@ -10,10 +10,11 @@ import (
 type Run func(Row) (defaults, plain Outcome, err error)
 
 const (
-	// runsToBelieve is how many runs in a row must show a finding. A busy host causes single ones.
-	runsToBelieve = 3
+	// majority is how many runs must show a finding to believe it, or lack it to dismiss it. A busy host can cause a single
+	// finding, and hide one too.
+	majority = 2
 	// maxErrors is how many runs may end in an error before the row does.
-	maxErrors = 2
+	maxErrors = 3
 )
 
 // Result is the verdict on a row.
@@ -22,54 +23,52 @@ type Result struct {
 	// Runs counts those that were judged, and Defaults and Plain are from the last one.
 	Runs            int
 	Defaults, Plain Outcome
-	// Findings appeared in every run, and Dismissed only in some.
-	Findings, Dismissed []Finding
+	Findings        []Sighting
 	// Errors are those of the runs that were not judged.
 	Errors []string
 }
 
-// Try runs a row until it shows no unknown finding, or has repeated one often enough.
+// Sighting is the latest form of a finding, and the number of runs that showed it.
+type Sighting struct {
+	Finding
+	Runs int
+}
+
+// Try runs a row until each finding is known, believed or dismissed.
 func Try(r Row, run Run) Result {
 	result := Result{Row: r}
-	for result.Runs < runsToBelieve && len(result.Errors) <= maxErrors {
-		defaults, plain, err := run(r)
-		if err != nil {
+	for result.needsRun() && len(result.Errors) <= maxErrors {
+		if defaults, plain, err := run(r); err != nil {
 			result.Errors = append(result.Errors, err.Error())
-			continue
-		}
-
-		result.add(defaults, plain)
-		if len(result.unknown()) == 0 {
-			break
+		} else {
+			result.add(defaults, plain)
 		}
 	}
 	return result
 }
 
 func (r *Result) add(defaults, plain Outcome) {
-	found := Judge(r.Row, defaults, plain)
 	r.Runs++
 	r.Defaults, r.Plain = defaults, plain
-	if r.Runs == 1 {
-		r.Findings = found
-		return
-	}
 
-	var repeated []Finding
-	for _, earlier := range r.Findings {
-		i := slices.IndexFunc(found, func(f Finding) bool { return f.Kind == earlier.Kind && f.Side == earlier.Side })
-		if i >= 0 {
-			repeated = append(repeated, found[i])
+	for _, f := range Judge(r.Row, defaults, plain) {
+		i := slices.IndexFunc(r.Findings, func(s Sighting) bool { return s.Kind == f.Kind && s.Side == f.Side })
+		if i < 0 {
+			r.Findings = append(r.Findings, Sighting{f, 1})
 		} else {
-			r.Dismissed = append(r.Dismissed, earlier)
+			r.Findings[i] = Sighting{f, r.Findings[i].Runs + 1}
 		}
 	}
-	r.Findings = repeated
 }
 
-func (r Result) unknown() []Finding {
-	return slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return KnownCause(r.Row, f) != "" })
+func (r Result) needsRun() bool {
+	isOpen := func(s Sighting) bool { return !r.isKnown(s) && s.Runs < majority && r.Runs-s.Runs < majority }
+	return r.Runs == 0 || slices.ContainsFunc(r.Findings, isOpen)
 }
+
+func (r Result) isKnown(s Sighting) bool { return KnownCause(r.Row, s.Finding) != "" }
+
+func (r Result) fails(s Sighting) bool { return !r.isKnown(s) && s.Runs >= majority }
 
 // Verdict sums up a result.
 type Verdict string
@@ -77,7 +76,7 @@ type Verdict string
 // The verdicts.
 const (
 	Passed Verdict = "ok"
-	// Known means that every finding is listed as a known failure.
+	// Known means that the row fails only in ways that are listed as known.
 	Known  Verdict = "known"
 	Failed Verdict = "FAIL"
 	// NotJudged means that too many runs ended in an error.
@@ -89,9 +88,9 @@ func (r Result) Verdict() Verdict {
 	switch {
 	case len(r.Errors) > maxErrors:
 		return NotJudged
-	case len(r.unknown()) > 0:
+	case slices.ContainsFunc(r.Findings, r.fails):
 		return Failed
-	case len(r.Findings) > 0:
+	case slices.ContainsFunc(r.Findings, r.isKnown):
 		return Known
 	}
 	return Passed
@@ -107,15 +106,15 @@ func (r Result) String() string {
 	}
 
 	lines := []string{fmt.Sprintf("%-5s %s (defaults: %s; plain: %s)", r.Verdict(), name, r.Defaults, r.Plain)}
-	for _, f := range r.Findings {
-		if cause := KnownCause(r.Row, f); cause != "" {
-			lines = append(lines, fmt.Sprintf("%s; known: %s", f, cause))
-		} else {
-			lines = append(lines, fmt.Sprintf("%s; in %d runs", f, r.Runs))
+	for _, s := range r.Findings {
+		switch {
+		case r.isKnown(s):
+			lines = append(lines, fmt.Sprintf("%s; known: %s", s.Finding, KnownCause(r.Row, s.Finding)))
+		case r.fails(s):
+			lines = append(lines, fmt.Sprintf("%s; in %d of %d runs", s.Finding, s.Runs, r.Runs))
+		default:
+			lines = append(lines, fmt.Sprintf("not repeated: %s", s.Finding))
 		}
-	}
-	for _, f := range r.Dismissed {
-		lines = append(lines, fmt.Sprintf("not repeated: %s", f))
 	}
 	for _, err := range r.Errors {
 		lines = append(lines, "a run was not judged: "+err)

@@ -15,12 +15,13 @@ func TestTryBelievesOnlyWhatRepeats(t *testing.T) {
 		want Verdict
 	}{
 		"no finding":                  {[]*Outcome{good}, Passed},
-		"a single difference":         {[]*Outcome{slow, good}, Passed},
-		"two different ones":          {[]*Outcome{slow, open}, Passed},
-		"a repeated one":              {[]*Outcome{slow, slow, slow}, Failed},
-		"an error hides no finding":   {[]*Outcome{slow, broken, slow, slow}, Failed},
+		"a single difference":         {[]*Outcome{slow, good, good}, Passed},
+		"two different ones":          {[]*Outcome{slow, open, good}, Passed},
+		"a repeated one":              {[]*Outcome{slow, slow}, Failed},
+		"one run hides no finding":    {[]*Outcome{slow, good, slow}, Failed},
+		"an error hides no finding":   {[]*Outcome{slow, broken, broken, slow}, Failed},
 		"an error is no finding":      {[]*Outcome{broken, good}, Passed},
-		"errors do not count as good": {[]*Outcome{broken, slow, broken, broken}, NotJudged},
+		"errors do not count as good": {[]*Outcome{broken, slow, broken, broken, broken}, NotJudged},
 	} {
 		left := test.runs
 		result := Try(RowOf(NAT), func(Row) (defaults, plain Outcome, _ error) {

@@ -22,6 +22,9 @@ const (
 	// requestTimeout allows one repeated SYN, so that a delay and a loss differ.
 	requestTimeout = 2500 * time.Millisecond
 
+	// maxStall is how long the guest may stand still. Beyond that, the clients would blame the directors for it.
+	maxStall = 1500 * time.Millisecond
+
 	firstSourcePort = 20000
 	// sourcePorts is how many a client of matrix.ReusedPorts has. Each is free again before its next turn.
 	sourcePorts = 4
@@ -40,6 +43,8 @@ type clients struct {
 	cancel      context.CancelFunc
 	running     sync.WaitGroup
 	dialerEnded <-chan error
+	// longestStall may be read once the clients have stopped.
+	longestStall time.Duration
 }
 
 func startClients(ctx context.Context, h *lab.Host, r matrix.Row, a addresses) *clients {
@@ -47,6 +52,7 @@ func startClients(ctx context.Context, h *lab.Host, r matrix.Row, a addresses) *
 	ctx, c.cancel = context.WithCancel(ctx)
 	c.dialer, c.dialerEnded = startDialer(ctx, h)
 
+	c.running.Go(func() { c.measureStalls(ctx) })
 	for client := range matrix.Clients {
 		c.running.Go(func() {
 			switch {
@@ -66,7 +72,18 @@ func startClients(ctx context.Context, h *lab.Host, r matrix.Row, a addresses) *
 func (c *clients) finish(end time.Time) (*record, error) {
 	time.Sleep(time.Until(end.Add(requestTimeout)))
 	c.stop()
+
+	if c.longestStall > maxStall {
+		return c.record, fmt.Errorf("the host is too busy: the clients stood still for %s", c.longestStall.Round(100*time.Millisecond))
+	}
 	return c.record, <-c.dialerEnded
+}
+
+func (c *clients) measureStalls(ctx context.Context) {
+	const interval = 500 * time.Millisecond
+	for last := time.Now(); lab.Sleep(ctx, interval) == nil; last = time.Now() {
+		c.longestStall = max(c.longestStall, time.Since(last)-interval)
+	}
 }
 
 func (c *clients) stop() {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -25,10 +26,14 @@ type Lab struct {
 	Agent string
 	// Logs, if set, is the directory that receives the agents' logs and the clients' responses, from the last run of each row.
 	Logs string
+
+	// building admits one site at a time. Starting agents takes most of a site's CPU time, so this keeps the running sites
+	// responsive, and lets fewer run on a busy host.
+	building sync.Mutex
 }
 
 // Try runs a row as often as its verdict needs. Its sides run concurrently, so that a busy host slows both down.
-func (l Lab) Try(ctx context.Context, r matrix.Row) matrix.Result {
+func (l *Lab) Try(ctx context.Context, r matrix.Row) matrix.Result {
 	return matrix.Try(r, func(r matrix.Row) (defaults, plain matrix.Outcome, _ error) {
 		var sides errgroup.Group
 		sides.Go(func() (err error) {
@@ -65,9 +70,13 @@ type site struct {
 	lastStatus string
 }
 
-func (l Lab) run(ctx context.Context, r matrix.Row, side matrix.Side) (_ matrix.Outcome, err error) {
+func (l *Lab) run(ctx context.Context, r matrix.Row, side matrix.Side) (_ matrix.Outcome, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+
+	l.building.Lock()
+	endBuilding := sync.OnceFunc(l.building.Unlock)
+	defer endBuilding()
 
 	dir, err := os.MkdirTemp("", "lvs-matrix-")
 	if err != nil {
@@ -82,7 +91,13 @@ func (l Lab) run(ctx context.Context, r matrix.Row, side matrix.Side) (_ matrix.
 	s := &site{Pair: pair, row: r, side: side, addresses: addressesOf(r), api: map[*director.Director]*http.Client{}}
 	defer func() { err = errors.Join(err, s.close(), s.saveLogs(l.Logs)) }()
 
-	outcome, err := s.observe(ctx)
+	var outcome matrix.Outcome
+	err = s.build(ctx)
+	endBuilding()
+	if err == nil {
+		outcome, err = s.observe(ctx)
+	}
+
 	if rejected, is := errors.AsType[rejection](err); is && side == matrix.Defaults {
 		return matrix.Outcome{Rejection: rejected.Error()}, nil
 	}
@@ -92,14 +107,21 @@ func (l Lab) run(ctx context.Context, r matrix.Row, side matrix.Side) (_ matrix.
 	return outcome, nil
 }
 
+func (s *site) build(ctx context.Context) error {
+	for _, step := range []func(context.Context) error{s.connect, s.prepareHosts, s.startAgents, s.configure} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // warmUp lets the derived probes pass, and the clients' connections reach the backup director.
 const warmUp = 6 * time.Second
 
 func (s *site) observe(ctx context.Context) (o matrix.Outcome, err error) {
-	for _, step := range []func(context.Context) error{s.connect, s.prepareHosts, s.startAgents, s.configure, s.awaitReady} {
-		if err := step(ctx); err != nil {
-			return o, err
-		}
+	if err := s.awaitReady(ctx); err != nil {
+		return o, err
 	}
 
 	s.clients = startClients(ctx, s.Client, s.row, s.addresses)

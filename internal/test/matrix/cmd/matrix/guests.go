@@ -16,11 +16,12 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/matrix"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/matrix/site"
 )
 
 // runInGuests runs the rows that need nftables on the distribution's kernel, and meanwhile the others on the faster user-mode kernel.
 func (s settings) runInGuests(ctx context.Context, report func(matrix.Result)) error {
-	if _, err := os.Stat(s.lab.Agent); err != nil {
+	if _, err := os.Stat(s.agent); err != nil {
 		return err
 	}
 
@@ -51,7 +52,7 @@ func (s settings) runInGuest(ctx context.Context, guest lab.Guest, report func(m
 	if err := errors.Join(err, lab.Installed()); err != nil {
 		return err
 	}
-	argv := []string{self, "-here", "-agent", s.lab.Agent, "-logs", s.lab.Logs, "-jobs", strconv.Itoa(s.jobs)}
+	argv := []string{self, "-here", "-agent", s.agent, "-logs", s.logs, "-jobs", strconv.Itoa(s.jobs)}
 	for _, r := range s.rows {
 		argv = append(argv, r.String())
 	}
@@ -90,11 +91,13 @@ func readResults(output io.Reader, report func(matrix.Result)) {
 
 // runHere is the guest's side of runInGuest.
 func (s settings) runHere(ctx context.Context) error {
+	l := site.Lab{Agent: s.agent, Logs: s.logs}
+
 	var rows errgroup.Group
 	rows.SetLimit(s.jobs)
 	for _, r := range s.rows {
 		rows.Go(func() error {
-			line, err := json.Marshal(s.lab.Try(ctx, r))
+			line, err := json.Marshal(l.Try(ctx, r))
 			if err == nil {
 				_, err = fmt.Println(string(line))
 			}

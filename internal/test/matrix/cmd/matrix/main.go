@@ -18,7 +18,6 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/matrix"
-	"github.com/lvs-director/terraform-provider-lvs/internal/test/matrix/site"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
 
@@ -26,8 +25,8 @@ func main() { bench.Main("matrix", run) }
 
 // settings are the flags and arguments.
 type settings struct {
-	lab  site.Lab
-	rows []matrix.Row
+	agent, logs string
+	rows        []matrix.Row
 	// seed is 0 if the arguments name the rows.
 	seed uint64
 	// jobs and emulatedJobs are how many rows run concurrently on each kind of kernel.
@@ -59,7 +58,7 @@ func run(ctx context.Context) (status int, err error) {
 	})
 
 	fmt.Printf("\n%d rows in %s: %d passed, %d known, %d failed, %d not judged. The logs are in %s.\n", len(s.rows),
-		time.Since(start).Round(time.Second), counts[matrix.Passed], counts[matrix.Known], counts[matrix.Failed], counts[matrix.NotJudged], s.lab.Logs)
+		time.Since(start).Round(time.Second), counts[matrix.Passed], counts[matrix.Known], counts[matrix.Failed], counts[matrix.NotJudged], s.logs)
 	switch {
 	case counts[matrix.NotJudged] > 0:
 		return bench.StatusFailed, err
@@ -70,10 +69,10 @@ func run(ctx context.Context) (status int, err error) {
 }
 
 func readFlags() (s settings, err error) {
-	flag.StringVar(&s.lab.Agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's `program`")
-	flag.StringVar(&s.lab.Logs, "logs", filepath.Join("bin", "matrix-logs"), "the `directory` for the logs of each row")
+	flag.StringVar(&s.agent, "agent", filepath.Join("bin", "lvs-agent"), "the agent's `program`")
+	flag.StringVar(&s.logs, "logs", filepath.Join("bin", "matrix-logs"), "the `directory` for the logs of each row")
 	flag.Uint64Var(&s.seed, "seed", 0, "what the rows are drawn from; 0 for another one each time")
-	flag.IntVar(&s.jobs, "jobs", 5, "how many rows run concurrently on the user-mode kernel")
+	flag.IntVar(&s.jobs, "jobs", 6, "how many rows run concurrently on the user-mode kernel")
 	flag.IntVar(&s.emulatedJobs, "emulated-jobs", 2, "how many rows with source NAT run concurrently under QEMU")
 	flag.BoolVar(&s.lists, "list", false, "only print the rows")
 	flag.BoolVar(&s.isInGuest, "here", false, "run the rows in this kernel, and print the results as JSON")
@@ -83,7 +82,7 @@ func readFlags() (s settings, err error) {
 	if s.jobs < 1 || s.emulatedJobs < 1 {
 		return s, errors.New("-jobs and -emulated-jobs must be at least 1")
 	}
-	for _, path := range []*string{&s.lab.Agent, &s.lab.Logs} {
+	for _, path := range []*string{&s.agent, &s.logs} {
 		if *path, err = filepath.Abs(*path); err != nil {
 			return s, err
 		}
@@ -109,7 +108,7 @@ func readFlags() (s settings, err error) {
 	if s.seed != 0 {
 		s.rows = append(s.rows, matrix.Draw(s.seed)...)
 	}
-	return s, os.MkdirAll(s.lab.Logs, 0o755)
+	return s, os.MkdirAll(s.logs, 0o755)
 }
 
 func fixedNames() []string { return slices.Sorted(maps.Keys(matrix.Fixed())) }
