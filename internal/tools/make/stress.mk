@@ -36,6 +36,10 @@ model-nftables: ## run the model's edits of source NAT, additional ports and all
 	  -replay 'pair/group/10: virtual_server.additional_ports=443; virtual_server.additional_ports=30050-31000 @reboot:1' \
 	  -replay 'pair/servers/1: virtual_server.source_nat.address=192.0.2.99; real_server.weight=5 @reinstall:1; real_server.weight=2 @down:1' $(MODEL)"
 
+.PHONY: matrix
+matrix: needed build $(TOOLS)/kernel ## compare the defaults with recommended = false on real IPVS; MATRIX='-seed 7', '-agent PROGRAM', a row, '-h' lists them
+	@$(GO) build -o bin/matrix ./internal/test/matrix/cmd/matrix && $(SHARING) bin/matrix $(MATRIX)
+
 # VRRP needs no IPVS, so that half runs outside a guest, which is much faster. It generates 1,100,
 # because keepalived rejects some.
 .PHONY: differential
