@@ -42,6 +42,8 @@ func (r Row) canNotice(side Side) bool {
 }
 
 // endsIntact holds if nothing is left for status to report.
-func (r Row) endsIntact() bool {
-	return r.Has(NoEvent, Restart, Failover, OptOut)
+func (r Row) endsIntact(side Side) bool {
+	// Without expire_nodest_conn, status rightly warns that a later failure would strand these clients.
+	risksFlows := r.Has(UDP) && (side == Plain || !r.ownsSysctls())
+	return r.Has(NoEvent, Restart, Failover, OptOut) && !risksFlows
 }

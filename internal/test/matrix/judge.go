@@ -130,7 +130,7 @@ func judgeStatus(r Row, side Side, o Outcome) []Finding {
 	hidesOutage := servesNone && o.Status.Served == spec.VerdictYes
 	hidesFailure := o.Stranded > 0 && o.Status.IsWell && r.canNotice(side)
 	inventsOutage := servesAll && o.Status.Served == spec.VerdictNo
-	inventsFailure := servesAll && !o.Status.IsWell && r.endsIntact()
+	inventsFailure := servesAll && !o.Status.IsWell && r.endsIntact(side)
 
 	f := findings{side: side}
 	detail := fmt.Sprintf("%d of %d clients fail, served is %q, and status prints %q", o.Stranded, Clients, o.Status.Served, o.Status.Summary)

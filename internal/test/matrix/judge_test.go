@@ -83,6 +83,7 @@ func TestJudgeComparesStatusWithTheClients(t *testing.T) {
 		"an outage is invented":      {RowOf(Exit), served(Outcome{Status: notServed}), []Kind{FalseAlarm}},
 		"only new clients fail":      {RowOf(HTTPCheck, Lasting, PageMoves), Outcome{Status: notServed}, nil},
 		"a warning without a cause":  {RowOf(), served(Outcome{Status: warns}), []Kind{FalseAlarm}},
+		"a warning about UDP flows":  {RowOf(UDP), served(Outcome{Status: warns}), nil},
 		"a warning of a dead server": {RowOf(Exit), served(Outcome{Status: warns}), nil},
 	} {
 		var got []Kind

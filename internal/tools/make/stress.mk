@@ -38,7 +38,7 @@ model-nftables: ## run the model's edits of source NAT, additional ports and all
 
 .PHONY: matrix
 matrix: needed build $(TOOLS)/kernel ## compare the defaults with recommended = false on real IPVS; MATRIX='-seed 7', '-agent PROGRAM', a row, '-h' lists them
-	@$(GO) build -o bin/matrix ./internal/test/matrix/cmd/matrix && $(SHARING) bin/matrix $(MATRIX)
+	@$(GO) build -o bin/matrix ./internal/test/matrix/cmd/matrix && rm -rf bin/matrix-logs && $(SHARING) bin/matrix $(MATRIX)
 
 # VRRP needs no IPVS, so that half runs outside a guest, which is much faster. It generates 1,100,
 # because keepalived rejects some.

@@ -24,7 +24,7 @@ import (
 type Lab struct {
 	// Agent is the path of lvs-agent.
 	Agent string
-	// Logs, if set, is the directory that receives the agents' logs and the clients' responses, from the last run of each row.
+	// Logs, if set, is the directory that receives the agents' logs and the clients' responses, for each run of a row.
 	Logs string
 
 	// building admits one site at a time. Starting agents takes most of a site's CPU time, so this keeps the running sites
@@ -34,14 +34,17 @@ type Lab struct {
 
 // Try runs a row as often as its verdict needs. Its sides run concurrently, so that a busy host slows both down.
 func (l *Lab) Try(ctx context.Context, r matrix.Row) matrix.Result {
+	runs := 0
 	return matrix.Try(r, func(r matrix.Row) (defaults, plain matrix.Outcome, _ error) {
+		runs++
+
 		var sides errgroup.Group
 		sides.Go(func() (err error) {
-			defaults, err = l.run(ctx, r, matrix.Defaults)
+			defaults, err = l.run(ctx, r, matrix.Defaults, runs)
 			return err
 		})
 		sides.Go(func() (err error) {
-			plain, err = l.run(ctx, r, matrix.Plain)
+			plain, err = l.run(ctx, r, matrix.Plain, runs)
 			return err
 		})
 
@@ -70,7 +73,7 @@ type site struct {
 	lastStatus string
 }
 
-func (l *Lab) run(ctx context.Context, r matrix.Row, side matrix.Side) (_ matrix.Outcome, err error) {
+func (l *Lab) run(ctx context.Context, r matrix.Row, side matrix.Side, number int) (_ matrix.Outcome, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -89,7 +92,7 @@ func (l *Lab) run(ctx context.Context, r matrix.Row, side matrix.Side) (_ matrix
 		return matrix.Outcome{}, err
 	}
 	s := &site{Pair: pair, row: r, side: side, addresses: addressesOf(r), api: map[*director.Director]*http.Client{}}
-	defer func() { err = errors.Join(err, s.close(), s.saveLogs(l.Logs)) }()
+	defer func() { err = errors.Join(err, s.close(), s.saveLogs(l.Logs, number)) }()
 
 	var outcome matrix.Outcome
 	err = s.build(ctx)
@@ -165,7 +168,7 @@ func (s *site) close() (err error) {
 	return err
 }
 
-func (s *site) saveLogs(dir string) error {
+func (s *site) saveLogs(dir string, run int) error {
 	if dir == "" {
 		return nil
 	}
@@ -174,5 +177,5 @@ func (s *site) saveLogs(dir string) error {
 	if s.clients != nil {
 		text = fmt.Sprintf("# clients\n%s\n%s", s.clients.record, text)
 	}
-	return os.WriteFile(filepath.Join(dir, fmt.Sprintf("%s.%s.log", s.row, s.side)), []byte(text), 0o600)
+	return os.WriteFile(filepath.Join(dir, fmt.Sprintf("%s.%d.%s.log", s.row, run, s.side)), []byte(text), 0o600)
 }

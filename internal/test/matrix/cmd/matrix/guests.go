@@ -39,7 +39,10 @@ func (s settings) runInGuests(ctx context.Context, report func(matrix.Result)) e
 
 	guests, ctx := errgroup.WithContext(ctx)
 	guests.Go(func() error { return userMode.runInGuest(ctx, lab.Guest{}, reportInTurn) })
-	guests.Go(func() error { return emulated.runInGuest(ctx, lab.Guest{Stock: true}, reportInTurn) })
+	// On the host's clock, an emulated CPU is so slow that checks and requests would time out.
+	guests.Go(func() error {
+		return emulated.runInGuest(ctx, lab.Guest{Stock: true, CountInstructions: true}, reportInTurn)
+	})
 	return guests.Wait()
 }
 

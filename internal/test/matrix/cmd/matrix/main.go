@@ -73,7 +73,7 @@ func readFlags() (s settings, err error) {
 	flag.StringVar(&s.logs, "logs", filepath.Join("bin", "matrix-logs"), "the `directory` for the logs of each row")
 	flag.Uint64Var(&s.seed, "seed", 0, "what the rows are drawn from; 0 for another one each time")
 	flag.IntVar(&s.jobs, "jobs", 6, "how many rows run concurrently on the user-mode kernel")
-	flag.IntVar(&s.emulatedJobs, "emulated-jobs", 2, "how many rows with source NAT run concurrently under QEMU")
+	flag.IntVar(&s.emulatedJobs, "emulated-jobs", 4, "how many rows with source NAT run concurrently under QEMU")
 	flag.BoolVar(&s.lists, "list", false, "only print the rows")
 	flag.BoolVar(&s.isInGuest, "here", false, "run the rows in this kernel, and print the results as JSON")
 	flag.Usage = usage
