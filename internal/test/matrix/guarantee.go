@@ -14,7 +14,8 @@ func (r Row) mustKeepConnections() bool { return r.mustLoseNothing() || r.Has(Cr
 func (r Row) mustRecover() bool {
 	// A failed server may finish its open connections, which only its clients can give up.
 	keepsItsConnections := r.Has(Lasting) && r.Has(Stall, Errors)
-	staysByPort := r.Has(ReusedPorts) && r.Has(Exit, Silence, Stall, Errors) && !r.ownsSysctls()
+	// Only expire_nodest_conn moves these clients, and even a moment of it would end connections of the other program.
+	staysByPort := r.Has(ReusedPorts, UDP) && r.Has(Exit, Silence, Stall, Errors) && !r.ownsSysctls()
 	return r.canNotice(Defaults) && !keepsItsConnections && !staysByPort
 }
 
