@@ -26,7 +26,9 @@ func (r Row) mustLeaveDrained() bool {
 }
 
 // mustHideServers holds if the operator has not enabled forwarding toward the servers.
-func (r Row) mustHideServers() bool { return r.Has(NAT) && r.Has(IPv4) && !r.Has(RoutedServers) }
+func (r Row) mustHideServers() bool {
+	return r.Has(NAT) && r.Has(IPv4) && !r.Has(RoutedServers, OptOut)
+}
 
 // ownsSysctls is false beside another program's services, which the sysctls of IPVS would also change.
 func (r Row) ownsSysctls() bool { return !r.Has(ForeignIPVS) }

@@ -16,8 +16,12 @@ var hostSysctls = map[matrix.Value]map[string]string{
 	matrix.SyncPorts:       {"net.ipv4.vs.sync_ports": "4"},
 	matrix.SyncVersion:     {"net.ipv4.vs.sync_version": "0"},
 	matrix.SyncPersistMode: {"net.ipv4.vs.sync_persist_mode": "1"},
-	matrix.RoutedServers:   {"net.ipv4.conf.eth0.forwarding": "1", "net.ipv4.conf.eth1.forwarding": "1"},
+	matrix.RoutedServers:   forwardingByInterface,
+	// Without it, the write is a mistake: the service would stop at the next reboot.
+	matrix.OptOut: forwardingByInterface,
 }
+
+var forwardingByInterface = map[string]string{"net.ipv4.conf.eth0.forwarding": "1", "net.ipv4.conf.eth1.forwarding": "1"}
 
 // firewallRules are those of ufw, with the openings of docs/guides/firewalls.md. The operand is the family's ICMP.
 const firewallRules = `*filter
