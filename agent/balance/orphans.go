@@ -20,7 +20,7 @@ const idleTimeout = 15 * time.Minute
 
 // orphans has the servers that have left the table without their connections. An entry ends when its server returns.
 type orphans struct {
-	// connections has when a server with open connections was removed. An entry lasts for idleTimeout.
+	// connections has when a server with open connections or persistent clients was removed. An entry lasts for idleTimeout.
 	connections map[ipvs.DestinationKey]time.Time
 	// flows has the UDP servers whose flows are to expire once connections is empty.
 	flows map[ipvs.DestinationKey]ipvs.Destination
@@ -59,7 +59,7 @@ func (b *Balancer) splitExpiringRemovals(ops []ipvs.Op, seen observation) (other
 			ofFlows = append(ofFlows, op)
 		default:
 			others = append(others, op)
-			if seen.stats[op.Service].Destinations[op.Server].Connections.Active > 0 {
+			if has := seen.stats[op.Service].Destinations[op.Server].Connections; has.Active > 0 || has.Persistent > 0 {
 				b.orphans.connections[destinationKey(op)] = time.Now()
 			}
 		}

@@ -82,6 +82,10 @@ func TestFlowsOfAFailedUDPServerExpire(t *testing.T) {
 		"both return":                  {before: failsWithClients, after: func(h *expiryHost) { h.check(spec.Healthy, a, collector) }},
 		"a plain service":              {isPlain: true},
 		"the sysctl is configured off": {before: func(h *expiryHost) { h.isConfigured = true }},
+		"beside one with persistent clients": {before: func(h *expiryHost) {
+			h.table.SetConnections(other, ipvs.Connections{Persistent: 1})
+			h.check(spec.Unhealthy, a)
+		}},
 		"beside another program": {before: func(h *expiryHost) {
 			h.table.Edit(func(t ipvs.Table) { t[tcp("10.96.0.1:443")] = ipvs.Service{Options: ipvs.Options{Scheduler: "rr"}} })
 			h.check(spec.Healthy)

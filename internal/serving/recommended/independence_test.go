@@ -53,6 +53,37 @@ func effectsOf(d spec.Desired) effects {
 	return e
 }
 
+// isOneApplication reports whether two services on one VIP send a client's connections and its UDP flows to the same server.
+func isOneApplication(a, b spec.VirtualServer) bool {
+	isHash := a.Scheduler == "sh" || a.Scheduler == "mh"
+	return isHash && a.Scheduler == b.Scheduler && (a.Protocol == spec.UDP) != (b.Protocol == spec.UDP)
+}
+
+func TestAHashOnTCPAndUDPRemovesAFailedServerFromBoth(t *testing.T) {
+	t.Parallel()
+
+	for name, tt := range map[string]struct {
+		udp  string
+		want spec.FailureAction
+	}{
+		"same VIP and hash": {`"scheduler":"mh"`, spec.Remove},
+		"another scheduler": {`"scheduler":"sh"`, spec.Quiesce},
+		"another VIP":       {`"scheduler":"mh","address":"192.0.2.77"`, spec.Quiesce},
+	} {
+		udp := spec.Change{Kind: spec.KindVirtualServer, Key: "media", Value: st.Service(on, `"protocol":"udp"`, tt.udp)}
+		d := st.With(st.State(st.Web(on, `"scheduler":"mh"`)), udp)
+
+		running, _ := recommended.Derive(d, recommended.Usual())
+		web := running.VirtualServers["web"]
+		if got, _ := web.FailureAction(spec.RealServer{}); got != tt.want {
+			t.Errorf("%s: the TCP service uses %s, want %s", name, got, tt.want)
+		}
+		if isSet := effectsOf(d).IsSet[recommended.ExpireNodestConn]; isSet != (tt.want == spec.Quiesce) {
+			t.Errorf("%s: expire_nodest_conn is set: %t", name, isSet)
+		}
+	}
+}
+
 func TestAnUnrelatedServiceChangesNothing(t *testing.T) {
 	t.Parallel()
 	r := rand.New(rand.NewPCG(1, 1))
@@ -61,6 +92,10 @@ func TestAnUnrelatedServiceChangesNothing(t *testing.T) {
 		own, other := drawService(r), append(drawService(r), `"port":81`)
 		alone := st.State(st.Web(own...))
 		beside := st.With(alone, spec.Change{Kind: spec.KindVirtualServer, Key: "other", Value: st.Service(other...)})
+
+		if isOneApplication(beside.VirtualServers["web"], beside.VirtualServers["other"]) {
+			continue
+		}
 
 		want := effectsOf(alone)
 		if !want.IsSet[recommended.ExpireNodestConn] {

@@ -27,6 +27,7 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 	}
 
+	udp := udpHashesOf(d)
 	all := map[string]*spec.DerivedService{}
 	for name, v := range d.VirtualServers {
 		if !v.Recommended {
@@ -35,7 +36,7 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 
 		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
 		derived := deriveService(&v, mayBeAnycast || causesFault[name])
-		if reason := reasonToQuiesce(&v, facts); reason != "" && !resetsWithoutDefaults(d, &v, facts) {
+		if reason := reasonToQuiesce(&v, udp, facts); reason != "" && !resetsWithoutDefaults(d, &v, facts) {
 			derived.OnFailure, derived.Reasons["/on_failure"] = spec.Quiesce, reason
 		}
 
@@ -62,7 +63,7 @@ func turnsExpiryOn(d spec.Desired, v *spec.VirtualServer) bool {
 }
 
 // reasonToQuiesce returns why a service that would remove a failed server gives it weight 0 instead, or "".
-func reasonToQuiesce(v *spec.VirtualServer, facts Facts) string {
+func reasonToQuiesce(v *spec.VirtualServer, udp hashes, facts Facts) string {
 	action, _ := v.FailureAction(spec.RealServer{})
 	keepsPersistentClients := v.Persistence != nil && !facts.ExpiresTemplates
 
@@ -73,14 +74,37 @@ func reasonToQuiesce(v *spec.VirtualServer, facts Facts) string {
 		return "expire_quiescent_template moves persistent clients, so open connections can finish"
 
 	// Without that sysctl, a removal keeps the connections too, and weight 0 would keep a client with a fixed port for good.
-	case facts.ExpiresConnections && mayBorrowFallback(v):
+	case facts.ExpiresConnections && mayBorrowFallback(v, udp):
 		return "with expire_nodest_conn, a removal would end the open connections in a short failure"
 	}
 	return ""
 }
 
-// mayBorrowFallback is false for a firewall mark, which may match UDP flows. Those stay on a server with weight 0.
-func mayBorrowFallback(v *spec.VirtualServer) bool { return v.NeedsFallback() && v.FirewallMark == 0 }
+// mayBorrowFallback is false for a hash that may also place UDP flows. Those stay on a server with weight 0, so a firewall mark has to
+// remove it. So does a UDP service, and the TCP service beside it has to do the same to give each client the same server.
+func mayBorrowFallback(v *spec.VirtualServer, udp hashes) bool {
+	return v.NeedsFallback() && v.FirewallMark == 0 && !udp[hashOf(v)]
+}
+
+// hash identifies the services that send a client to the same server.
+type hash struct {
+	vip       netip.Addr
+	scheduler string
+}
+
+type hashes map[hash]bool
+
+func hashOf(v *spec.VirtualServer) hash { return hash{v.Address, v.Scheduler} }
+
+func udpHashesOf(d spec.Desired) hashes {
+	all := hashes{}
+	for _, v := range d.VirtualServers {
+		if v.Protocol == spec.UDP {
+			all[hashOf(&v)] = true
+		}
+	}
+	return all
+}
 
 // deriveService takes withdrawsVIP for a service whose failure is meant to take its VIP off the director.
 func deriveService(v *spec.VirtualServer, withdrawsVIP bool) spec.DerivedService {

@@ -38,22 +38,23 @@ func SurveyOf(d spec.Desired) (s Survey) {
 	}
 
 	s.anycast = len(d.AnycastAddresses) > 0
+	udp := udpHashesOf(d)
 	for name, v := range d.VirtualServers {
-		s.add(d, &v, spec.RealServer{})
+		s.add(d, udp, &v, spec.RealServer{})
 
 		for _, server := range d.RealServers[name] {
 			if hasOwnSettings := server.OnFailure != "" || server.DrainTimeout != nil || server.ForwardingMethod != ""; hasOwnSettings {
-				s.add(d, &v, server)
+				s.add(d, udp, &v, server)
 			}
 		}
 	}
 	return s
 }
 
-func (s *Survey) add(d spec.Desired, v *spec.VirtualServer, server spec.RealServer) {
+func (s *Survey) add(d spec.Desired, udp hashes, v *spec.VirtualServer, server spec.RealServer) {
 	action, _ := v.FailureAction(server)
 	needsExpiry := v.Protocol == spec.UDP || v.Fences(server) || turnsExpiryOn(d, v)
-	s.removes = s.removes || action == spec.Remove && !needsExpiry && !quiescesWithExpiry(d, v, server)
+	s.removes = s.removes || action == spec.Remove && !needsExpiry && !quiescesWithExpiry(d, udp, v, server)
 
 	if v.Recommended {
 		s.fences = s.fences || v.Fences(server)
@@ -63,9 +64,9 @@ func (s *Survey) add(d spec.Desired, v *spec.VirtualServer, server spec.RealServ
 }
 
 // quiescesWithExpiry reports whether a hash stops removing a failed server once ExpireNodestConn is on.
-func quiescesWithExpiry(d spec.Desired, v *spec.VirtualServer, server spec.RealServer) bool {
+func quiescesWithExpiry(d spec.Desired, udp hashes, v *spec.VirtualServer, server spec.RealServer) bool {
 	keepsPersistentClients := v.Persistence != nil && isOff(sysctlsOf(d).ExpireQuiescentTemplate)
-	return mayBorrowFallback(v) && v.Resolve(server).OnFailure == "" && !keepsPersistentClients
+	return mayBorrowFallback(v, udp) && v.Resolve(server).OnFailure == "" && !keepsPersistentClients
 }
 
 func isOff(setting *bool) bool { return setting != nil && !*setting }
