@@ -57,7 +57,7 @@ var table = []row{
 	{spec.RuleUndo, Yield | Undo, Case.holderHasFailedItsTakeover},
 
 	// The operator's weights decide, unless the candidate is away or worse.
-	{spec.RuleFailedOver, automatic | inquiry, Case.candidateHasFailedOver},
+	{spec.RuleFailedOver, automatic | Apply | inquiry, Case.candidateHasFailedOver},
 	{spec.RuleWorse, always, Case.candidateIsWorse},
 	{spec.RuleTracker, Preemption | Yield | Failover | Shutdown, Case.holderFailsTracker},
 	{spec.RuleUnproven, Failover | Resumption, Case.candidateFailsUnprovenScript},
