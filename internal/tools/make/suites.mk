@@ -18,8 +18,8 @@ ifneq ($(shell id -u),0)
 GUEST += $(WIRE)
 endif
 
-# These run alone: the first at raised priority, the second with several guests.
-CLUSTER := ./internal/tools/demo/cmd/demo-cluster ./internal/test/model/cmd/model
+# These run alone: the first at raised priority, the second with several guests, and the third with eight sites on one CPU.
+CLUSTER := ./internal/tools/demo/cmd/demo-cluster ./internal/test/model/cmd/model ./internal/test/e2e/matrixtest
 
 # An emulated CPU needs a whole host CPU. Two guests divide the tests by this pattern.
 EMULATED      := ./internal/test/e2e/stocktest
