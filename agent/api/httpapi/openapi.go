@@ -16,17 +16,40 @@ import (
 
 const textType = "text/plain"
 
-// serveOpenAPI builds the document on its first request. Its schemas would otherwise slow every start and use memory.
+// documentFormats has the encodings of the OpenAPI document, by the suffix of their path.
+var documentFormats = map[string]struct {
+	mediaType string
+	encode    func(*huma.OpenAPI) ([]byte, error)
+}{
+	".json":     {"application/openapi+json", (*huma.OpenAPI).MarshalJSON},
+	".yaml":     {"application/openapi+yaml", (*huma.OpenAPI).YAML},
+	"-3.0.json": {"application/openapi+json", (*huma.OpenAPI).Downgrade},
+	"-3.0.yaml": {"application/openapi+yaml", (*huma.OpenAPI).DowngradeYAML},
+}
+
+// serveOpenAPI builds the document on its first request. Its schemas would otherwise slow every start and use memory. huma's own
+// routes for it cache the encodings without a lock.
 func serveOpenAPI(mux *http.ServeMux, a *api) {
-	documented := sync.OnceValue(func() http.Handler {
-		routes := http.NewServeMux()
-		h := humago.New(routes, humaConfig(a.config.Version))
+	document := sync.OnceValue(func() *huma.OpenAPI {
+		h := humago.New(http.NewServeMux(), humaConfig(a.config.Version))
 		register(h, a)
 		completeOpenAPI(h.OpenAPI())
-		return routes
+		return h.OpenAPI()
 	})
-	for _, format := range []string{".json", ".yaml", "-3.0.json", "-3.0.yaml"} {
-		mux.HandleFunc("GET "+openAPIPath+format, func(w http.ResponseWriter, r *http.Request) { documented().ServeHTTP(w, r) })
+
+	for suffix, format := range documentFormats {
+		encoded := sync.OnceValues(func() ([]byte, error) { return format.encode(document()) })
+
+		mux.HandleFunc("GET "+openAPIPath+suffix, func(w http.ResponseWriter, _ *http.Request) {
+			body, err := encoded()
+			if err != nil {
+				problem.Write(w, http.StatusInternalServerError, err.Error())
+				return
+			}
+
+			w.Header().Set("Content-Type", format.mediaType)
+			_, _ = w.Write(body) // fails only if the client has left
+		})
 	}
 }
 

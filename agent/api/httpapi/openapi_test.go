@@ -1,8 +1,11 @@
 package httpapi
 
 import (
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -51,5 +54,26 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("routes (-want +got):\n%s", diff)
+	}
+}
+
+func TestOpenAPIServesConcurrentFirstRequests(t *testing.T) {
+	t.Parallel()
+	routes := Routes(newUnstartedFixture().config())
+
+	var requests sync.WaitGroup
+	defer requests.Wait()
+	for suffix, version := range map[string]string{
+		".json": `"openapi":"3.1`, ".yaml": "openapi: 3.1", "-3.0.json": `"openapi":"3.0`, "-3.0.yaml": "openapi: 3.0",
+	} {
+		for range 2 {
+			requests.Go(func() {
+				w := httptest.NewRecorder()
+				routes.ServeHTTP(w, httptest.NewRequest(http.MethodGet, openAPIPath+suffix, nil))
+				if w.Code != http.StatusOK || !strings.Contains(w.Body.String(), version) {
+					t.Errorf("%s: status %d, and the body lacks %s", suffix, w.Code, version)
+				}
+			})
+		}
 	}
 }
