@@ -246,7 +246,7 @@ func notFound(mux *http.ServeMux, w http.ResponseWriter, r *http.Request) {
 // humaConfig makes huma use this API's JSON and problems, and serve no pages of its own.
 func humaConfig(version string) huma.Config {
 	config := huma.DefaultConfig("lvs-agent", version)
-	config.OpenAPIPath = openAPIPath
+	config.OpenAPIPath = ""
 	config.DocsPath = ""
 	config.SchemasPath = ""
 	config.CreateHooks = nil // otherwise responses have a $schema member

@@ -54,7 +54,6 @@ func serveOpenAPI(mux *http.ServeMux, a *api) {
 }
 
 func withoutDocument(config huma.Config) huma.Config {
-	config.OpenAPIPath = ""
 	config.Components.Schemas = parameterSchemas{config.Components.Schemas}
 	return config
 }
