@@ -28,3 +28,37 @@ func TestOnlyDerivedSyncStopsWaitingForAPeerThatKeepsLearning(t *testing.T) {
 		})
 	}
 }
+
+// The partner's hellos arrive as soon as the joiner has opened that stream, but its own API may start listening much later.
+func TestJoinerKeepsLearningUntilItsPartnerReadsItsStream(t *testing.T) {
+	const unread = 15 * time.Second
+
+	for name, c := range map[string]struct {
+		then   func(partner *host)
+		after  time.Duration
+		learns bool
+	}{
+		"it reads at last": {func(h *host) { h.lan.locked(func() { h.dropsIn = false }) }, Discovery, true},
+		"it stops":         {func(h *host) { h.stop() }, Discovery + time.Second, false},
+		"it never reads":   {func(*host) {}, 20 * time.Second, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				partner := serving(t, 1)
+				partner.lan.locked(func() { partner.dropsIn, partner.lan.derived = true, true })
+				joiner := partner.lan.start(t)
+
+				time.Sleep(unread)
+				if !joiner.state().Learning {
+					t.Fatal("the joiner has given up, and would preempt without the connection")
+				}
+
+				c.then(partner)
+				time.Sleep(c.after)
+				if state := joiner.state(); state.Learning || state.Learned != c.learns {
+					t.Errorf("the state is %+v, want learned: %t, and no more waiting", state, c.learns)
+				}
+			})
+		})
+	}
+}

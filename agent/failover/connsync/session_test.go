@@ -46,6 +46,8 @@ type lan struct {
 	dice  *rand.Rand
 	// booting means that the backup daemons do not run yet.
 	booting bool
+	// derived makes new hosts apply the rules of derived sync.
+	derived bool
 }
 
 // host is a director whose kernel keeps the last record of each connection.
@@ -73,6 +75,9 @@ func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
 		Table: slices.Values(table), Prepared: h.prepared, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers: func() Servers { return routed }, Remote: func() []netip.AddrPort { return nil },
 	}, h, testSyncID, newServices())
+	if l.derived {
+		h.relay = &relay{}
+	}
 	l.locked(func() { l.hosts = append(l.hosts, h) })
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup
