@@ -103,6 +103,10 @@ func runHere(m interface{ Run() int }) (exitStatus int) {
 		removeNetworksOf(os.Getpid())
 		os.Exit(statusInterrupted)
 	}()
+
+	if IsGuest() { // the make targets watch the host
+		go testmark.WatchStalls(context.Background(), testmark.Stall)
+	}
 	return m.Run()
 }
 

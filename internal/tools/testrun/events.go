@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
@@ -14,6 +15,8 @@ import (
 // event is a line of `go test -json` output.
 type event struct {
 	Action, Package, Test, Output, OutputType, Key, Value string
+
+	Time time.Time
 }
 
 // unknownCause is the reason for a test binary that failed without a failed test or a panic.
@@ -23,7 +26,7 @@ const unknownCause = "build error, crash, timeout or failure outside a test"
 const dataRace = "data race"
 
 // readEvents returns the result of each test in a file of events, and one for each test binary that failed as a whole.
-func readEvents(file string) (report, error) {
+func readEvents(file string, hostStalls []stall) (report, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return report{}, err
@@ -35,11 +38,17 @@ func readEvents(file string) (report, error) {
 	completed := map[string]bool{} // packages that ran all their tests before they failed
 	packageOutput := map[string][]string{}
 	lastAction := map[testID]string{}
+	stalls := slices.Clone(hostStalls)
 	for line := range bytes.Lines(data) {
 		var e event
 		if err := json.Unmarshal(line, &e); err != nil {
 			return report{}, fmt.Errorf("read %s: %w", file, err)
 		}
+		if length, found := testmark.ParseStall(e.Output); found {
+			stalls = append(stalls, stall{end: e.Time, length: length, pkg: e.Package})
+			continue
+		}
+
 		id := testID{e.Package, e.Test}
 		events[id] = append(events[id], e)
 		packageOutput[e.Package] = append(packageOutput[e.Package], e.Output)
@@ -77,6 +86,7 @@ func readEvents(file string) (report, error) {
 	for i, test := range results {
 		if test.Status == failed && test.Crash == "" {
 			results[i].FirstFailure = failureExcerpt(events[test.ID])
+			results[i].Stall = longestStall(stalls, events[test.ID])
 		}
 	}
 	r := report{Results: results}

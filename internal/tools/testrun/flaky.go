@@ -45,7 +45,8 @@ func (l flakyList) cause(id testID) string {
 	return ""
 }
 
-// toRerun returns the top-level tests that get a second attempt: none, unless every failure of the suite is listed.
+// toRerun returns the top-level tests that get a second attempt: none, unless every failure of the suite is listed, or
+// happened during a stall.
 func (l flakyList) toRerun(r report) (roots []testID) {
 	failures := r.with(failed)
 	for _, test := range r.Results {
@@ -56,7 +57,7 @@ func (l flakyList) toRerun(r report) (roots []testID) {
 		// A crash, a data race and an unmarked skip have a reason. No entry excuses them.
 		ordinary := test.Reason == ""
 		hasFailedSubtest := slices.ContainsFunc(failures, test.ID.isAncestorOf)
-		explained := hasFailedSubtest || l.cause(test.ID) != ""
+		explained := hasFailedSubtest || l.cause(test.ID) != "" || test.Stall > 0
 		if !ordinary || !explained {
 			return nil
 		}

@@ -1,5 +1,6 @@
 // Command testrun runs the test suites of the GNUmakefile through gotestsum and accounts for every test: it records
-// which tests a suite omitted, runs exactly those later, and reruns a test that is listed as flaky while nothing else runs.
+// which tests a suite omitted, runs exactly those later, and reruns a test that is listed as flaky, or has failed
+// during a stall, while nothing else runs.
 //
 //	testrun run -name SUITE -packages 'IMPORT PATHS' [flags] -- [go test flags]
 //	testrun summary [-available | -complete | -full] SUITE...

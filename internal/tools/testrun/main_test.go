@@ -90,19 +90,21 @@ func TestLongSuiteRunsExactlyWhatTheShortOneOmitted(t *testing.T) {
 	s.wantTrace(shortTests + " " + longTests)
 }
 
-func TestOnlyListedOrdinaryFailuresAreRerun(t *testing.T) {
+func TestOnlyListedOrStalledOrdinaryFailuresAreRerun(t *testing.T) {
 	for name, test := range map[string]struct {
 		fault, listed string
 		success       bool
 		output, trace string
 	}{
-		"flaky":         {"once", "TestFault", true, "FLAKY in lab: " + samplePackage + " TestFault: a known cause", shortTests + " TestFault:alone"},
-		"broken":        {"always", "TestFault", false, "FAILED in lab", shortTests + " TestFault:alone"},
-		"not listed":    {"once", "TestLong", false, "FAILED in lab", shortTests},
-		"crash":         {"panic", "TestFault", false, "crash", "TestFault"},
-		"data race":     {"race", "TestFault", false, "TestFault: data race", shortTests},
-		"unmarked skip": {"skip", "TestFault", false, "TestFault: skipped without testmark", shortTests},
-		"unavailable":   {"unavailable", "TestFault", true, "requires Terraform 9\n  " + samplePackage + " TestFault", shortTests},
+		"flaky":              {"once", "TestFault", true, "FLAKY in lab: " + samplePackage + " TestFault: a known cause", shortTests + " TestFault:alone"},
+		"broken":             {"always", "TestFault", false, "FAILED in lab", shortTests + " TestFault:alone"},
+		"not listed":         {"once", "TestLong", false, "FAILED in lab", shortTests},
+		"stalled":            {"stall once", "TestLong", true, "FLAKY in lab: " + samplePackage + " TestFault (during a stall of 3s)", shortTests + " TestFault:alone"},
+		"stalled and broken": {"stall always", "TestLong", false, "FAILED in lab", shortTests + " TestFault:alone"},
+		"crash":              {"panic", "TestFault", false, "crash", "TestFault"},
+		"data race":          {"race", "TestFault", false, "TestFault: data race", shortTests},
+		"unmarked skip":      {"skip", "TestFault", false, "TestFault: skipped without testmark", shortTests},
+		"unavailable":        {"unavailable", "TestFault", true, "requires Terraform 9\n  " + samplePackage + " TestFault", shortTests},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSample(t, test.fault)

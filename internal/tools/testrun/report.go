@@ -48,6 +48,8 @@ type result struct {
 	Reason string `json:",omitempty"`
 	// FirstFailure is an excerpt of the output of the first attempt that failed.
 	FirstFailure string `json:",omitempty"`
+	// Stall is the longest time for which the host or the test's lab stood still during that attempt.
+	Stall time.Duration `json:",omitempty"`
 	// Crash is the start of the panic or fatal error that ended a test binary.
 	Crash string `json:",omitempty"`
 	// Parallel is set for a test that called t.Parallel.

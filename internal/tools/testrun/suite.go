@@ -141,11 +141,12 @@ func (s suite) goTest(packages []string, tests []testID) (r report, err error) {
 	cmd := exec.Command(s.gotestsum, append(args, packages...)...)
 	cmd.Stdout, cmd.Stderr = s.output, s.output
 	start := time.Now()
-	exit := cmd.Run()
+	var exit error
+	stalls := measureHostStalls(func() { exit = cmd.Run() })
 	if exit != nil && cmd.ProcessState.ExitCode() != 1 {
 		return r, fmt.Errorf("%s: %w", s.name, exit)
 	}
-	if r, err = readEvents(events); err != nil {
+	if r, err = readEvents(events, stalls); err != nil {
 		return r, err
 	}
 	r.Elapsed = time.Since(start)

@@ -149,5 +149,9 @@ func printExceptions(w io.Writer, suite string, r report) {
 
 func printResult(w io.Writer, suite string, test result) {
 	line := fmt.Sprintf("%s in %s: %s: %s", strings.ToUpper(string(test.Status)), suite, test.ID, test.Reason)
-	fmt.Fprintln(w, strings.TrimSuffix(line, ": "))
+	line = strings.TrimSuffix(line, ": ")
+	if test.Stall > 0 {
+		line += fmt.Sprintf(" (during a stall of %s)", test.Stall.Round(100*time.Millisecond))
+	}
+	fmt.Fprintln(w, line)
 }

@@ -13,8 +13,10 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/internal/uml"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 // commandChannel runs commands on a VM. Each command has a shared directory. A serial line carries the directory's name to
@@ -46,10 +48,15 @@ func (l *commandChannel) close() error { return l.conn.Close() }
 func (l *commandChannel) listen() {
 	lines := bufio.NewScanner(l.conn)
 	for lines.Scan() {
-		if output := strings.TrimSpace(lines.Text()); output == "up" {
+		switch word, argument, _ := strings.Cut(strings.TrimSpace(lines.Text()), " "); word {
+		case "up":
 			l.reset(false)
-		} else {
-			l.finish(output)
+		case "late":
+			if late, err := time.ParseDuration(argument); err == nil && late >= testmark.MinStall {
+				testmark.Stall(late)
+			}
+		default:
+			l.finish(word)
 		}
 	}
 	l.reset(true)

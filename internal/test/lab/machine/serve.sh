@@ -11,6 +11,14 @@ for pid in 1 self; do echo 1000000 >/proc/$pid/timerslack_ns; done
 exec 3<>/dev/ttyS0
 stty raw -echo <&3
 echo up >&3
+# Reports each wait of 250 ms that takes twice as long, without starting a process. The uptime ignores steps of the clock.
+bash -c 'exec 4<> <(:)
+	while read -r before _ </proc/uptime; do
+		read -rt 0.25 -u 4
+		read -r after _ </proc/uptime
+		late=$(((10#${after/./} - 10#${before/./}) * 10 - 250))
+		((late < 250)) || echo "late ${late}ms" >&3
+	done' &
 while read -r job <&3; do
 	(
 		exec 3>&-

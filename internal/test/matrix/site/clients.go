@@ -15,6 +15,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/matrix"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
 const (
@@ -80,10 +81,7 @@ func (c *clients) finish(end time.Time) (*record, error) {
 }
 
 func (c *clients) measureStalls(ctx context.Context) {
-	const interval = 500 * time.Millisecond
-	for last := time.Now(); lab.Sleep(ctx, interval) == nil; last = time.Now() {
-		c.longestStall = max(c.longestStall, time.Since(last)-interval)
-	}
+	testmark.WatchStalls(ctx, func(length time.Duration) { c.longestStall = max(c.longestStall, length) })
 }
 
 func (c *clients) stop() {

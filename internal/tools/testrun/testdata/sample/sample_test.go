@@ -8,6 +8,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
@@ -39,6 +40,10 @@ func TestFault(t *testing.T) {
 	if failing, found := strings.CutPrefix(os.Getenv("SAMPLE_FAULT"), "serial "); found {
 		serialCases(t, strings.Fields(failing))
 		return
+	}
+	if fault, found := strings.CutPrefix(os.Getenv("SAMPLE_FAULT"), "stall "); found {
+		testmark.Stall(3 * time.Second)
+		t.Setenv("SAMPLE_FAULT", fault)
 	}
 	if !first && os.Getenv("SAMPLE_FAULT") != "always" {
 		return
