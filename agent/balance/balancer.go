@@ -58,9 +58,9 @@ type Config struct {
 	Full func(spec.ServerKey) bool
 	// Refuted reports whether a server's failure is certainly its own, and not that of its check.
 	Refuted func(spec.ServerKey) bool
-	// Unresponsive returns the servers of a virtual server that fail their derived probes, with the reasons.
-	Unresponsive func(service string) map[netip.AddrPort]string
-	Ledger       Ledger
+	// Verdicts returns those of a virtual server's real servers that are not simply in service.
+	Verdicts func(service string) map[netip.AddrPort]Verdict
+	Ledger   Ledger
 	// Adoptions has the services that still keep the real servers of another program.
 	Adoptions Ledger
 	Places    Places
@@ -184,7 +184,7 @@ func New(c Config) *Balancer {
 		checks:   c.Checks,
 		weights:  c.Weights,
 		full:     c.Full,
-		derived:  derivedEvidence{refuted: c.Refuted, unresponsive: c.Unresponsive},
+		derived:  derivedEvidence{refuted: c.Refuted, verdicts: c.Verdicts},
 		drains:   &boundedDrains{disk: c.Drains},
 		log:      c.Log,
 		interval: c.ResyncInterval,

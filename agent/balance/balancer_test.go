@@ -56,7 +56,7 @@ func (d *director) start(t *testing.T, policy drift.Policy) {
 	d.t, d.log, d.events = t, &bytes.Buffer{}, event.New(event.Capacity, 0)
 	c := Standalone(d.table, d.checks, d.ledger, slog.New(slog.NewTextHandler(d.log, nil)))
 	c.Weights, c.Full = d.checks.weight, d.checks.isFull
-	c.Refuted, c.Unresponsive = d.checks.isRefuted, d.checks.unresponsiveOf
+	c.Refuted, c.Verdicts = d.checks.isRefuted, d.checks.verdictsOf
 	c.Drains, c.Adoptions = d, d.adoptions
 	c.DriftPolicy, c.Publish = policy, d.events.Publish
 	balancer := New(c)
@@ -143,9 +143,9 @@ type fakeChecks struct {
 	weights map[string]int
 	// full are the servers without a free connection slot.
 	full []string
-	// refuted and unresponsive are the evidence for recommended services.
-	refuted      map[string]bool
-	unresponsive map[netip.AddrPort]string
+	// refuted and verdicts are the evidence for recommended services.
+	refuted  map[string]bool
+	verdicts map[netip.AddrPort]Verdict
 }
 
 func (c *fakeChecks) weight(key spec.ServerKey) (int, bool) {

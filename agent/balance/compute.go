@@ -14,7 +14,8 @@ import (
 //   - A healthy server has its weight, or the part of it that its slow start has reached.
 //   - A server that is not checked yet is absent.
 //   - The service's FailureAction determines what happens to an unhealthy server.
-//   - A server in maintenance or removal is quiesced. So is a full one, while another server has room.
+//   - A server in maintenance or removal is quiesced. So is a paused one, and a full one while another server has room.
+//   - A server whose host is gone is absent for a moment.
 //   - A backup server counts as unhealthy until the primary servers are below quorum.
 //   - A server that fails open counts as healthy.
 //   - A service without its quorum sends new connections only to its sorry server, if it has one.
@@ -73,6 +74,8 @@ func addServers(
 		case health == spec.HealthUnknown:
 		// The server may be dead, so it stays out until it passes a check.
 
+		case state.gone:
+
 		case health == spec.Unhealthy && state.drainsByVeto(&v, server):
 			quiesce(table, v, address, destination)
 
@@ -83,7 +86,7 @@ func addServers(
 				quiesce(table, v, address, destination)
 			}
 
-		case drained, destination.Weight == 0:
+		case drained, destination.Weight == 0, state.pause.isOn:
 			// Weight 0 is valid with every scheduler, whether it comes from the configuration or a check script, so it needs
 			// the same precautions as a drain.
 			quiesce(table, v, address, destination)

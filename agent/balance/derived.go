@@ -1,6 +1,7 @@
 package balance
 
 import (
+	"maps"
 	"net/netip"
 	"time"
 
@@ -10,10 +11,19 @@ import (
 
 // This file has the two rules by which a recommended virtual server overrides the health checks of its servers.
 
+// Verdict is what the clients of a real server and its derived probes show. The zero value means that nothing is known against it.
+type Verdict struct {
+	// Out is why it should count as unhealthy, and Paused why it should only get no new connections.
+	Out, Paused string
+	Fault       spec.ServerFault
+	// Gone means that its clients should be reset.
+	Gone bool
+}
+
 // derivedEvidence has the functions of Config that only those rules use.
 type derivedEvidence struct {
-	refuted      func(spec.ServerKey) bool
-	unresponsive func(service string) map[netip.AddrPort]string
+	refuted  func(spec.ServerKey) bool
+	verdicts func(service string) map[netip.AddrPort]Verdict
 }
 
 // serverResult returns a server's previous state, the result of its own check, and its weight unless it is drained.
@@ -23,19 +33,20 @@ type serverResult func(netip.AddrPort) (was serverState, checked spec.Health, we
 // the others keep the service up: a failure on all servers says more about the director or a firewall.
 func (e derivedEvidence) vetoes(
 	name string, v *spec.VirtualServer, servers map[netip.AddrPort]spec.RealServer, resultOf serverResult,
-) map[netip.AddrPort]string {
+) map[netip.AddrPort]Verdict {
 	if !v.Recommended {
 		return nil
 	}
 
-	failing := e.unresponsive(name)
+	failing := maps.Clone(e.verdicts(name))
+	maps.DeleteFunc(failing, func(_ netip.AddrPort, v Verdict) bool { return v.Out == "" })
 	if len(failing) == 0 {
 		return nil
 	}
 
 	remaining := 0
 	for address := range servers {
-		if was, checked, weight := resultOf(address); failing[address] == "" && was.after(checked).health == spec.Healthy {
+		if was, checked, weight := resultOf(address); failing[address].Out == "" && was.after(checked).health == spec.Healthy {
 			remaining += weight
 		}
 	}

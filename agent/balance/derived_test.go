@@ -16,26 +16,27 @@ func (c *fakeChecks) isRefuted(key spec.ServerKey) bool {
 	return c.refuted[key.Address.String()]
 }
 
-func (c *fakeChecks) unresponsiveOf(string) map[netip.AddrPort]string {
+func (c *fakeChecks) verdictsOf(string) map[netip.AddrPort]Verdict {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.unresponsive
+	return c.verdicts
 }
 
-// setEvidence is setResults with two more results: ! fails for certain, and x passes but fails its derived probe.
+// setEvidence is setResults with more results: ! fails for certain, x passes but fails its derived probe, z passes but should
+// be paused, and g fails on a host that is gone.
 func (d *director) setEvidence(results string) {
-	refuted, unresponsive := map[string]bool{}, map[netip.AddrPort]string{}
+	refuted, verdicts := map[string]bool{}, map[netip.AddrPort]Verdict{}
 	for i, result := range results {
 		refuted[poolServer(i)] = result == '!'
-		if result == 'x' {
-			unresponsive[netip.MustParseAddrPort(poolServer(i))] = "no response on the VIP"
-		}
+		verdicts[netip.MustParseAddrPort(poolServer(i))] = map[rune]Verdict{
+			'x': {Out: "no response on the VIP"}, 'z': {Paused: "connection refused"}, 'g': {Gone: true},
+		}[result]
 	}
 
 	d.checks.mu.Lock()
-	d.checks.refuted, d.checks.unresponsive = refuted, unresponsive
+	d.checks.refuted, d.checks.verdicts = refuted, verdicts
 	d.checks.mu.Unlock()
-	d.setResults(strings.NewReplacer("!", "-", "x", "+").Replace(results))
+	d.setResults(strings.NewReplacer("!", "-", "x", "+", "z", "+", "g", "-").Replace(results))
 }
 
 func TestRecommendedPool_ChoosesTheServersThatGetTraffic(t *testing.T) {
@@ -62,6 +63,12 @@ func TestRecommendedPool_ChoosesTheServersThatGetTraffic(t *testing.T) {
 		"a drain revives nothing":  {roles: "pp", steps: []string{"++ 22 up", "+- 20 up", "wait", "=dp", "+- 00 down"}},
 		"backups that pass win":    {roles: "pb", steps: []string{"++ 20 up", "-+ 02 up backups", "wait", "-- 02 up backups open last"}},
 		"primaries are preferred":  {roles: "pb", steps: []string{"++ 20 up", "-- 20 up open last"}},
+		"a pause":                  {roles: "pp", steps: []string{"++ 22 up", "+z 20 up", "++ 22 up"}},
+		"of at most half":          {roles: "ppp", steps: []string{"+++ 222 up", "+zz 222 up", "+z! 200 up", "!z! 020 up"}},
+		"which a drain reduces":    {roles: "dp", steps: []string{"++ 02 up", "+z 02 up"}},
+		"costs no quorum":          {roles: "pp", steps: []string{"++ 22 up", "+z 20 up"}, options: []func(*spec.VirtualServer){needsTwo}},
+		"and calls no backup":      {roles: "ppb", steps: []string{"+++ 220 up", "z++ 020 up", "zz+ 220 up"}},
+		"a restart ends it":        {roles: "pp", steps: []string{"++ 22 up", "+z 20 up", "restart", "++ 22 up"}},
 		"a probe takes one out":    {roles: "pp", steps: []string{"++ 22 up", "+x 20 up", "restart", "?x 20 up", "++ 22 up"}},
 		"but never the last":       {roles: "pp", steps: []string{"++ 22 up", "xx 22 up", "+x 20 up", "!x 02 up"}},
 		"nor the last that serves": {roles: "dp", steps: []string{"++ 02 up", "+x 02 up"}},

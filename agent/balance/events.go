@@ -13,6 +13,7 @@ type announced struct {
 	// services and servers hold the reported states. They are nil before the first pass, which publishes no changes.
 	services map[string]spec.VirtualServerState
 	servers  spec.Servers[string]
+	pauses   spec.Servers[announcedPauses]
 	// drains holds the drains in progress. It is nil before the first pass.
 	drains spec.Servers[spec.Drain]
 }
@@ -24,10 +25,11 @@ func (b *Balancer) publishStates(s scope, desired spec.Desired, seen observation
 	if first {
 		b.announced.services = map[string]spec.VirtualServerState{}
 		b.announced.servers = spec.Servers[string]{}
+		b.announced.pauses = spec.Servers[announcedPauses]{}
 	}
 
 	ofServices := b.announceServices(desired, seen, first)
-	ofServers := b.announceServers(desired, seen, first)
+	ofServers := append(b.announcePauses(desired, seen), b.announceServers(desired, seen, first)...)
 	b.forgetAnnounced(s, desired)
 
 	// A service changes because of its servers, so their events come first.
@@ -127,7 +129,9 @@ func (b *Balancer) forgetAnnounced(s scope, desired spec.Desired) {
 	for name, servers := range within(s, b.announced.servers) {
 		for address := range servers {
 			if _, wanted := desired.RealServers[name][address]; !wanted {
-				b.announced.servers.Delete(spec.ServerKey{VirtualServer: name, Address: address})
+				key := spec.ServerKey{VirtualServer: name, Address: address}
+				b.announced.servers.Delete(key)
+				b.announced.pauses.Delete(key)
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 )
 
-// applyOps writes to the kernel, and resets the connections that it expires with a fenced server.
+// applyOps writes to the kernel, and resets the connections that it expires with a fenced or gone server.
 func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, seen observation) (writes int, err error) {
 	apply := func(ops []ipvs.Op) {
 		if len(ops) > 0 {
@@ -18,7 +18,7 @@ func (b *Balancer) applyOps(ctx context.Context, ops []ipvs.Op, seen observation
 	}
 
 	// The connections have to be listed before the removal expires them.
-	fenced := b.fencedRemovals(ops, seen.names)
+	fenced := b.fencedRemovals(ops, seen)
 	if len(fenced) > 0 && b.expiresConnections() {
 		reset := b.prepareReset(fenced)
 		defer reset()
@@ -59,8 +59,8 @@ func splitReorders(ops []ipvs.Op) (reorders, others []ipvs.Op) {
 	return ops, nil
 }
 
-// fencedRemovals selects the removals of fenced servers from TCP services. A deleted server has its service's settings.
-func (b *Balancer) fencedRemovals(ops []ipvs.Op, names map[ipvs.ServiceKey]string) (fenced []ipvs.Op) {
+// fencedRemovals selects the removals of fenced and gone servers from TCP services. A deleted server has its service's settings.
+func (b *Balancer) fencedRemovals(ops []ipvs.Op, seen observation) (fenced []ipvs.Op) {
 	desired := b.latestDesired()
 	if desired == nil {
 		return nil
@@ -71,8 +71,10 @@ func (b *Balancer) fencedRemovals(ops []ipvs.Op, names map[ipvs.ServiceKey]strin
 			continue
 		}
 
-		name := names[op.Service]
-		if v, exists := desired.VirtualServers[name]; exists && v.Fences(desired.RealServers[name][op.Server]) {
+		name := seen.names[op.Service]
+		v, exists := desired.VirtualServers[name]
+		isFenced := exists && v.Fences(desired.RealServers[name][op.Server])
+		if isFenced || seen.states.servers[name][op.Server].gone {
 			fenced = append(fenced, op)
 		}
 	}

@@ -277,6 +277,7 @@ func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	desired = b.withScriptWeights(desired, last.table)
 	states := last.states.next(desired, b.health, reading{table: last.table, stats: last.stats, at: now, derived: b.derived, flows: b.flows})
 	states.markFull(desired, b.full)
+	states.markVerdicts(desired, b.derived.verdicts, b.expiresConnections)
 
 	table := Compute(desired, states)
 	b.places.fill(table)

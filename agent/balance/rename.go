@@ -28,6 +28,7 @@ func (b *Balancer) applyRenames(s scope, desired spec.Desired) {
 
 		moveKey(b.announced.services, former, name)
 		moveKey(b.announced.servers, former, name)
+		moveKey(b.announced.pauses, former, name)
 		moveKey(b.announced.drains, former, name)
 	}
 }

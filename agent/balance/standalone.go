@@ -22,7 +22,7 @@ func Standalone(k Kernel, checks Checks, ledger Ledger, log *slog.Logger) Config
 		Weights:          func(spec.ServerKey) (int, bool) { return 0, false },
 		Full:             func(spec.ServerKey) bool { return false },
 		Refuted:          func(spec.ServerKey) bool { return false },
-		Unresponsive:     func(string) map[netip.AddrPort]string { return nil },
+		Verdicts:         func(string) map[netip.AddrPort]Verdict { return nil },
 		Barred:           func(string) string { return "" },
 		Modules:          func() (ipvs.Modules, error) { return nil, nil },
 		EndsConnections:  func() bool { return false },

@@ -49,7 +49,11 @@ type serverState struct {
 	full bool
 
 	// veto is why a derived probe keeps a server out although its own check passes, or "".
-	veto string
+	veto  string
+	fault spec.ServerFault
+	pause pause
+	// gone is set while the server leaves the table, so that its clients are reset.
+	gone bool
 	// served is when an unhealthy server last got new connections. It is forgotten once other servers have served without it.
 	served time.Time
 	// spared is set if the narrow fail-open may keep the server.
@@ -151,7 +155,7 @@ func (s states) nextOf(
 	for address, server := range servers {
 		key := spec.ServerKey{VirtualServer: name, Address: address}
 		was, checked, weight := resultOf(address)
-		was.veto = vetoes[address]
+		was.veto, was.fault = vetoes[address].Out, vetoes[address].Fault
 		checked = was.withVeto(checked)
 
 		state := was.after(checked)

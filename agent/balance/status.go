@@ -130,7 +130,7 @@ func (b *Balancer) currentPool(name string) poolState {
 	var count poolCount
 	for address, server := range servers {
 		was, checked, weight := resultOf(address)
-		was.veto = vetoes[address]
+		was.veto = vetoes[address].Out
 
 		state := was.after(was.withVeto(checked))
 		if v.FailOpen.IsNarrow() {
@@ -349,7 +349,9 @@ func (b *Balancer) serverStatuses(name string, v spec.VirtualServer, seen *obser
 		return spec.RealServerStatus{
 			RealServerState: spec.RealServerState{
 				Healthy: state.health == spec.Healthy, Weight: int(destinations[address].Weight), Reason: reason, Backup: wanted.Backup,
+				Paused: state.pause.currentReason(), Fault: state.fault,
 			},
+			Pauses:                state.pause.count,
 			ActiveConnections:     uint64(counted.Connections.Active),
 			InactiveConnections:   uint64(counted.Connections.Inactive),
 			PersistentConnections: uint64(counted.Connections.Persistent),

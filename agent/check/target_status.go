@@ -14,6 +14,7 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 		Phase:        t.phase(),
 		Changed:      t.changed,
 		Flaps:        t.flaps.recent(now),
+		Failures:     t.failures,
 		PassesNeeded: t.passesNeeded(now),
 
 		At:           t.last.at,

@@ -4,8 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/liveness"
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/unanswered"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/realserver"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
@@ -148,17 +147,21 @@ func (a *assembler) assembleBalancing() {
 		Elected:     s.Waker(system.LeaderElected),
 	})
 
-	s.Liveness = liveness.New(liveness.Config{
-		Running:   s.Running,
-		VIPs:      h.VIPs,
-		Datagrams: h.Prober,
-		Table:     system.Observed{System: s}.Table,
-		Directors: s.DirectorAddresses,
-		IsSloppy:  func() bool { return s.Settings.IsSloppy() },
-		Findings:  func() map[string]unanswered.Finding { return s.Unanswered.Findings() },
-		Ledger:    store.LedgerOf[liveness.Record](s.Store, ledgerLiveness),
-		Changed:   s.HealthChanged,
-		Log:       s.Log,
+	s.RealServers = realserver.New(realserver.Config{
+		Running: s.Running,
+		Stored:  s.Store.Desired,
+		Held:    s.HeldServices,
+		Checks:  s.Checker,
+		Network: s.ServerNetwork(),
+		Counts:  h.Table,
+		Clients: system.Clients{System: s, Witnesses: a.witnesses},
+
+		PartnerReaches: s.PartnerReaches,
+
+		Ledger:        store.LedgerOf[realserver.Record](s.Store, ledgerLiveness),
+		Changed:       s.HealthChanged,
+		StatusChanged: s.Waker(system.StatusChanged),
+		Log:           s.Log,
 	})
 
 	s.Balancer = balance.New(balance.Config{
@@ -184,7 +187,7 @@ func (a *assembler) assembleBalancing() {
 		Full:     s.Checker.Full,
 		Refuted:  s.Checker.Refuted,
 
-		Unresponsive: s.Liveness.Unresponsive,
+		Verdicts: s.RealServers.Verdicts,
 
 		Drains:    drains{s.Store},
 		Ledger:    store.LedgerOf[ipvs.ServiceKey](s.Store, ledgerServices),

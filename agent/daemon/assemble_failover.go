@@ -14,7 +14,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/stranger"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/tenure"
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/unanswered"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/drain"
@@ -414,23 +413,6 @@ func (a *assembler) assembleWitness() {
 	s.Witness.Firewall = s.FateOfProbe
 	s.Witness.Trace = s.Host.Trace
 	a.writes = confirm.New(observed)
-
-	s.Unanswered = unanswered.New(unanswered.Config{
-		Held: func() map[string]spec.VirtualServer {
-			if !a.witnesses() || !s.Host.Balances {
-				return nil
-			}
-			return s.HeldServices()
-		},
-		InService:       s.ServersInService,
-		Table:           observed.Table,
-		Directors:       s.DirectorAddresses,
-		RewritesClients: s.RewritesClients,
-		IsSloppy:        func() bool { return s.Settings.IsSloppy() },
-		Probe:           s.ProbeServers,
-		Changed:         s.Waker(system.StatusChanged),
-		Log:             s.Log,
-	})
 }
 
 // witnesses reports whether this director sends probes to other directors' VIPs, and requests probes of its own.

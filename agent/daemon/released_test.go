@@ -20,8 +20,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/control/handover"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/lineage"
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/liveness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/reach"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/realserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/tenure"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/drain"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/manual"
@@ -145,7 +145,7 @@ func ledgerTypes() map[string]reflect.Type {
 		ledgerDrains:         reflect.TypeFor[[]drain.Record](),
 		ledgerAdoptions:      reflect.TypeFor[[]ipvs.ServiceKey](),
 		ledgerFailovers:      reflect.TypeFor[[]manual.Record](),
-		ledgerLiveness:       reflect.TypeFor[[]liveness.Record](),
+		ledgerLiveness:       reflect.TypeFor[[]realserver.Record](),
 		"addresses":          reflect.TypeFor[[]link.ClaimedAddress](),
 		"interfaces":         reflect.TypeFor[[]spec.VirtualLink](),
 		"interface_settings": reflect.TypeFor[[]link.Setting](),

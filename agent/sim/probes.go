@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
+	agenthost "github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/sim/memsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/model"
@@ -138,10 +139,25 @@ func pathTo(server, virtual netip.AddrPort, method spec.ForwardingMethod, tunnel
 	return path{memsync.Conn{Key: memsync.Key{Virtual: virtual}, Server: server, Method: method}, uint16(tunnel.Port)}
 }
 
-// vipProber implements probe.VIPProber.
+// vipProber implements agenthost.ServerProber.
 type vipProber struct{ *host }
 
-func (h *host) VIPs() probe.VIPProber { return vipProber{h} }
+func (h *host) VIPs() agenthost.ServerProber { return vipProber{h} }
+
+// Query treats the VIP like the server's own address, if the server has it.
+func (h vipProber) Query(ctx context.Context, server netip.Addr, v spec.VIPPath, _ []byte) spec.Handshakes {
+	switch err := h.reachServer(pathTo(netip.AddrPortFrom(server, 0), netip.AddrPortFrom(v.VIP, 0), spec.DirectRouting, v.Tunnel)); {
+	case err != nil || !h.reaches(server):
+		<-ctx.Done()
+		return spec.Handshakes{Outcome: spec.HandshakeSilent}
+	case backend.UDP[v.Port] == nil:
+		return spec.Handshakes{Outcome: spec.HandshakeRefused}
+	}
+	return spec.Handshakes{Outcome: spec.HandshakeAnswered}
+}
+
+// WatchRefusals reports none, because the simulation has no packets.
+func (vipProber) WatchRefusals(context.Context, netip.Addr, func(netip.AddrPort)) {}
 
 // Probe treats a server's own address like a VIP that it has.
 func (h vipProber) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) error {

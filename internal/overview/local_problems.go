@@ -3,6 +3,7 @@ package overview
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -172,6 +173,11 @@ func (d inspected) unhealthyServers(name string) (all Problems) {
 			"the server fails its health check: "+reason, subject+": "+reason)
 		p.Step.Advice, p.Implied = "start or repair the service on "+address, i > 0
 		p.Step.Command = checkCommand(d.cluster, d.name, spec.KindVirtualServer.Named(name))
+
+		// The service works on the server's own address then, so a request to that would mislead.
+		if at, err := netip.ParseAddrPort(address); err == nil && servers[address].Fault != "" {
+			p.Step = servers[address].Fault.Step(at.Addr(), d.VirtualServers[name].Identity.Address)
+		}
 		all = append(all, p)
 	}
 	return all

@@ -9,13 +9,15 @@ import (
 // HealthState is what the health check of a real server has found. A drain does not change it.
 type HealthState string
 
-// The states of a real server's health. One without a check is Healthy.
+// The states of a real server's health. One without a check is Healthy once a probe or a client has confirmed it.
 const (
 	Healthy   HealthState = spec.ServerHealthy
 	Unhealthy HealthState = spec.ServerUnhealthy
 	// OtherRole is a working database that has another role than the check selects.
 	OtherRole HealthState = spec.ReasonStandby
-	Unchecked HealthState = spec.NotCheckedYet
+	// Unconfirmed is a server without a check. It gets clients like a healthy one.
+	Unconfirmed HealthState = "not checked"
+	Unchecked   HealthState = spec.NotCheckedYet
 )
 
 // Health is the worst state that any director reports.
@@ -30,6 +32,8 @@ type Health struct {
 // HealthOn returns the state that one director reports.
 func HealthOn(s spec.RealServerState) HealthState {
 	switch {
+	case s.Unconfirmed:
+		return Unconfirmed
 	case s.Healthy:
 		return Healthy
 	case s.Standby:
@@ -41,13 +45,14 @@ func HealthOn(s spec.RealServerState) HealthState {
 }
 
 func healthOf(reports []serverReport) Health {
-	order := []HealthState{Healthy, Unchecked, OtherRole, Unhealthy}
+	// One director's confirmation is enough, and only the one with the clients may get any.
+	order := []HealthState{Unconfirmed, Healthy, Unchecked, OtherRole, Unhealthy}
 	worst := slices.MaxFunc(reports, func(a, b serverReport) int {
 		return slices.Index(order, HealthOn(a.RealServerState)) - slices.Index(order, HealthOn(b.RealServerState))
 	})
 
 	h := Health{State: HealthOn(worst.RealServerState), Reason: worst.Reason}
-	if on := directorsOf(reports, func(r serverReport) bool { return HealthOn(r.RealServerState) == h.State }); len(on) < len(reports) {
+	if on := directorsOf(reports, func(r serverReport) bool { return HealthOn(r.RealServerState) == h.State }); len(on) < len(reports) && h.State != Healthy {
 		h.On = on
 	}
 	return h

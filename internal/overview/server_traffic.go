@@ -43,6 +43,7 @@ const (
 	Maintenance   TrafficReason = "maintenance"
 	Leaving       TrafficReason = "leaving"
 	AtLimit       TrafficReason = "at_limit"
+	Paused        TrafficReason = "paused"
 	FailedCheck   TrafficReason = "failed_check"
 	AwaitsCheck   TrafficReason = "awaits_check"
 	WrongRole     TrafficReason = "wrong_role"
@@ -59,7 +60,7 @@ const Staged TrafficReason = "staged"
 // Sign is neutral for a server that is idle by design.
 func (t Traffic) Sign() Sign {
 	switch {
-	case t.Differs, t.Reason == FailOpen, t.Reason == AtLimit, t.Reason == DatabaseFull, t.Reason == SorryServer:
+	case t.Differs, t.Reason == FailOpen, t.Reason == AtLimit, t.Reason == Paused, t.Reason == DatabaseFull, t.Reason == SorryServer:
 		return SignWarn
 	case t.Reason == FailedCheck:
 		return SignBad
@@ -150,6 +151,8 @@ func (r serverReport) whyWithoutWeight() (TrafficReason, string) {
 		return Leaving, fmt.Sprintf("leaving, %d left", r.ConnectionsLeft)
 	case health == Unhealthy:
 		return FailedCheck, "failed check"
+	case r.Paused != "":
+		return Paused, "paused: " + r.Paused
 	case health == Unchecked:
 		return AwaitsCheck, "awaits its first check"
 	case health == OtherRole:

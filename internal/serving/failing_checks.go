@@ -69,10 +69,14 @@ func failingPools(s *spec.Snapshot, names []string) (all spec.Warnings) {
 
 		server := service.RealServers[first]
 		address, err := netip.ParseAddrPort(first)
-		if check := service.Spec.Resolve(server.Spec).HealthCheck; check != nil && err == nil {
+		step := server.Status.Fault.Step(address.Addr(), service.Spec.Address)
+		if check := service.Spec.Resolve(server.Spec).HealthCheck; check != nil && step == (spec.Step{}) {
+			step = spec.Inspect("", check.InspectCommand(address))
+		}
+
+		if step != (spec.Step{}) && err == nil {
 			all = append(all, spec.Warning{
-				Code: spec.WarningServerUnhealthy, Object: spec.KindVirtualServer.Named(name), Message: server.Status.Reason,
-				Step: spec.Inspect("", check.InspectCommand(address)),
+				Code: spec.WarningServerUnhealthy, Object: spec.KindVirtualServer.Named(name), Message: server.Status.Reason, Step: step,
 			})
 		}
 	}

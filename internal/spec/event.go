@@ -9,7 +9,7 @@ type Event struct {
 	// the desired state.
 	Revision uint64    `json:"revision" doc:"sequence number of the event, which increases by one, also across restarts"`
 	Time     time.Time `json:"time" doc:"when it happened"`
-	Type     EventType `json:"type" enum:"agent_started,spec_changed,change_rejected,state_changed,failover_requested,failover_begun,failover_ended,last_resort_begun,last_resort_ended,drain_begun,drain_ended,vip_drain_begun,vip_drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,move_undone,oddity_seen,drift_noticed,drift_repaired,events_lost"`
+	Type     EventType `json:"type" enum:"agent_started,spec_changed,change_rejected,state_changed,failover_requested,failover_begun,failover_ended,last_resort_begun,last_resort_ended,server_paused,drain_begun,drain_ended,vip_drain_begun,vip_drain_ended,fail_open_begun,fail_open_ended,backups_begun,backups_ended,path_failed,path_restored,rolled_back,move_undone,oddity_seen,drift_noticed,drift_repaired,events_lost"`
 	Kind     Kind      `json:"kind,omitempty" doc:"kind of the affected object"`
 	Name     string    `json:"name,omitempty" doc:"name of the object; for a real server, that of its virtual server; for agent_started, that of the director"`
 	Server   string    `json:"server,omitempty" doc:"address:port of the real server"`
@@ -47,6 +47,8 @@ const (
 	// fault, and no longer does.
 	EventLastResortBegun EventType = "last_resort_begun"
 	EventLastResortEnded EventType = "last_resort_ended"
+	// EventServerPaused: a real server gets no new connections for a moment. It is published at most once a minute for each server.
+	EventServerPaused EventType = "server_paused"
 	// EventDrainBegun and EventDrainEnded: a real server starts draining, and is then removed or returned to service.
 	EventDrainBegun EventType = "drain_begun"
 	EventDrainEnded EventType = "drain_ended"

@@ -65,6 +65,8 @@ func (e Event) describe() string {
 		return "some events were lost"
 	case EventFailoverRequested:
 		return "failover command" + e.author()
+	case EventServerPaused:
+		return "paused"
 	case EventFailoverBegun:
 		return "failover started"
 	case EventFailoverEnded:

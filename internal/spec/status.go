@@ -284,6 +284,11 @@ type RealServerState struct {
 	Standby      bool   `json:"standby,omitzero" doc:"it is not healthy only because its database has another role than the check selects"`
 	Backup       bool   `json:"backup,omitzero" doc:"it is a backup server, whose weight is 0 while the primary servers have their quorum"`
 	Inconclusive bool   `json:"inconclusive,omitzero" doc:"it is healthy by an earlier result, because its database is full or rejects the check's login"`
+
+	Unconfirmed bool        `json:"unconfirmed,omitzero" doc:"it counts as healthy, but has no health check, and no probe or client has shown that it works"`
+	Paused      string      `json:"paused,omitempty" doc:"why it gets no new connections for the moment; it still counts as healthy"`
+	Fault       ServerFault `json:"fault,omitempty" enum:"lacks_vip,wrong_source" doc:"why it fails on the clients' path, if a derived probe shows that"`
+
 	// CheckPhase is read with Phase.
 	CheckPhase CheckPhase `json:"check_phase,omitempty" enum:"pending,paused,running" doc:"pending until the first result of its health check, paused by only_when_active; omitted without a check"`
 	// Drain is omitted while the server takes connections.
@@ -356,6 +361,7 @@ type RealServerStatus struct {
 	Traffic               Traffic     `json:"traffic"`
 
 	ConnectionRate uint64          `json:"connection_rate,omitzero" doc:"traffic.per_second.connections, which omit_traffic keeps here"`
+	Pauses         uint64          `json:"pauses,omitzero" doc:"how often it was paused since the agent started"`
 	SlowStart      bool            `json:"slow_start,omitzero" doc:"its weight is still rising to the configured one"`
 	Limit          ConnectionLimit `json:"limit,omitzero" doc:"omitted without upper_threshold"`
 }
@@ -397,6 +403,7 @@ type CheckFacts struct {
 	Latency      Duration      `json:"latency" doc:"how long the last round took"`
 	Changed      time.Time     `json:"changed,omitzero" doc:"when the health last changed; omitted if it has not changed since the agent started"`
 	Flaps        int           `json:"flaps" doc:"how often it went from passing to failing in the last hour; at most 100 are counted"`
+	Failures     uint64        `json:"failures,omitzero" doc:"failed rounds since the check began"`
 	Phase        CheckPhase    `json:"-"`
 	PassesNeeded int           `json:"passes_needed" doc:"consecutive passes needed to recover: rise, or more with flap_damping"`
 }

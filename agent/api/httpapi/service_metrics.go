@@ -83,6 +83,15 @@ func serverMeasures() []measure[spec.RealServerStatus] {
 				}
 				return time.Duration(s.Check.Latency).Seconds()
 			}},
+		{name: "lvs_real_server_check_failures_total", help: "Failed check rounds of the real server.", counter: true,
+			value: func(s status) float64 {
+				if s.Check == nil {
+					return math.NaN()
+				}
+				return float64(s.Check.Failures)
+			}},
+		{name: "lvs_real_server_pauses_total", help: "Times that the real server was paused.", counter: true,
+			value: func(s status) float64 { return float64(s.Pauses) }},
 		{name: "lvs_real_server_weight", help: "Weight in the kernel's table.",
 			value: func(s status) float64 { return float64(s.Weight) }},
 		{name: "lvs_real_server_active_connections", help: "Established connections.",

@@ -60,12 +60,15 @@ func (p *pageState) addService(c spec.Cluster, name string, servers []overview.R
 
 // summarize adds to a service's row how many of its servers are healthy, and how many get new clients.
 func (r *row) summarize(servers []overview.RealServer) {
-	var healthy int
+	var healthy, unconfirmed int
 	gets := map[spec.Verdict]int{}
 	for _, s := range servers {
 		gets[s.Traffic.Gets]++
-		if s.Health.State == overview.Healthy {
+		switch s.Health.State {
+		case overview.Healthy:
 			healthy++
+		case overview.Unconfirmed:
+			unconfirmed++
 		}
 
 		// A server may fail its check during a drain.
@@ -76,6 +79,9 @@ func (r *row) summarize(servers []overview.RealServer) {
 	}
 
 	r.State += fmt.Sprintf(", %d of %d healthy", healthy, len(servers))
+	if unconfirmed > 0 {
+		r.State += fmt.Sprintf(", %d %s", unconfirmed, overview.Unconfirmed)
+	}
 	if gets[spec.VerdictUnknown] == 0 {
 		r.Traffic.Text = fmt.Sprintf("new clients go to %d of %d", gets[spec.VerdictYes], len(servers))
 	}

@@ -31,8 +31,7 @@ func (p dnsProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 	defer func() { _ = conn.Close() }() // the exchange is complete
 	defer endWithContext(ctx, conn)()
 
-	question := new(dns.Msg).SetQuestion(dns.Fqdn(p.check.Name), dns.StringToType[p.check.Type])
-	response, err := queryDNS(conn, question)
+	response, err := queryDNS(conn, dnsQuestion(&p.check))
 	if notDNS, ok := errors.AsType[*dns.Error](err); ok {
 		return fmt.Errorf("the response is not DNS: %s", oneLine(strings.TrimPrefix(notDNS.Error(), "dns: ")))
 	}

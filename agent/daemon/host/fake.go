@@ -108,7 +108,7 @@ func (noNetwork) Handshakes(context.Context, netip.AddrPort, int, map[netip.Addr
 // Simulation is a simulated host, from one boot to its shutdown. It has no netfilter.
 type Simulation interface {
 	check.Prober
-	VIPs() probe.VIPProber
+	VIPs() ServerProber
 	hook.Notifier
 	Network
 	neighbor.Network

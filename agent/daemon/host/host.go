@@ -113,7 +113,7 @@ type Host struct {
 	Detours detour.Network
 
 	// VIPs sends the derived probes of real servers. It is nil on a host without packet sockets.
-	VIPs probe.VIPProber
+	VIPs ServerProber
 
 	// Visit is the method of vipprobe.Prober, and nil on a host without packet sockets.
 	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
@@ -127,6 +127,13 @@ type Host struct {
 	// Listen and Dial replace the real sockets unless they are nil.
 	Listen func(address string) (net.Listener, error)
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// ServerProber has the methods of vipprobe.Prober that reach a real server on the clients' path.
+type ServerProber interface {
+	probe.VIPProber
+	Query(ctx context.Context, server netip.Addr, path spec.VIPPath, payload []byte) spec.Handshakes
+	WatchRefusals(ctx context.Context, family netip.Addr, report func(from netip.AddrPort))
 }
 
 // Network inspects the host's addresses, routes and neighbors.

@@ -49,7 +49,7 @@ func (r *Reporter) emitCounters(e metric.Emitter) {
 			emitDrain(e, name, r.Drains.Status(name), r.Drains.Resets(name))
 		}
 	}
-	for name, finding := range r.Unanswered.Findings() {
+	for name, finding := range r.RealServers.Findings() {
 		for server, problem := range finding.Servers {
 			emitUnanswered(e, name, server.String(), problem.Reason)
 		}

@@ -10,7 +10,7 @@ import (
 // addUnanswered reports the real servers whose clients get no response. It leaves Path and NotForwarded alone, because
 // elections and applies act on those.
 func (v *serviceView) addUnanswered(name string, s *spec.VirtualServerStatus) {
-	finding, found := v.Unanswered.Findings()[name]
+	finding, found := v.RealServers.Findings()[name]
 	if !found {
 		return
 	}

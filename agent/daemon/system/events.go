@@ -67,6 +67,8 @@ func transition(e spec.Event) (message string, level slog.Level, details []slog.
 		return "serving only as a last resort", slog.LevelWarn, nil
 	case spec.EventLastResortEnded:
 		return "no longer a last resort", level, nil
+	case spec.EventServerPaused:
+		return "real server paused", slog.LevelWarn, nil
 	case spec.EventFailOpenBegun:
 		return "failing open", slog.LevelWarn, nil
 	case spec.EventFailOpenEnded:

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/liveness"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/realserver"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/listener"
@@ -30,7 +30,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/stranger"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/tenure"
-	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/unanswered"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/drain"
@@ -111,15 +110,14 @@ type Evidence struct {
 	Partners  *peers.Directory
 	Directors *peers.Reader
 
-	Witness    *witness.Witness
-	Unanswered *unanswered.Watch
-	Liveness   *liveness.Watch
-	Reach      *reach.Watcher
-	Gateways   *defaultroute.Tracker
-	Strangers  *stranger.Watcher
-	Lineage    *lineage.Tracker
-	Tenure     *tenure.Recorder
-	Firewall   *flows.Watch
+	Witness     *witness.Witness
+	RealServers *realserver.Watch
+	Reach       *reach.Watcher
+	Gateways    *defaultroute.Tracker
+	Strangers   *stranger.Watcher
+	Lineage     *lineage.Tracker
+	Tenure      *tenure.Recorder
+	Firewall    *flows.Watch
 }
 
 // Decisions has the components that accept a change, or decide a move and follow it up.

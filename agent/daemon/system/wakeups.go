@@ -190,7 +190,7 @@ func (s *System) wakeOne(which sleeper, services []string) {
 	case derivedSync:
 		s.Learner.Trigger()
 	case derivedProbes:
-		s.Liveness.Trigger()
+		s.RealServers.Trigger()
 	case derivedValues:
 		s.ReviewFacts()
 	case arbiter:

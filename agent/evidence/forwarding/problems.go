@@ -101,7 +101,7 @@ func (d Director) vipProblem(a Probe) (_ spec.Warning, found bool) {
 		f.Message = fmt.Sprintf("the server responds on its own address, but not on the VIP %s: it lacks the address, or its "+
 			"firewall drops the packets", vip)
 		f.Fix = addVIPFix(vip)
-		f.Step = spec.Inspect(fmt.Sprintf("give %s the VIP %s, hidden from ARP and NDP", a.Server, vip), spec.DoctorCommand)
+		f.Step = spec.FaultLacksVIP.Step(a.Server, vip)
 	}
 	return f, true
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -33,14 +34,13 @@ func queryFor(d spec.Desired, instance string, port uint16) (_ datagram, ok bool
 }
 
 func dnsQuery(check *spec.DNSCheck) (_ datagram, ok bool) {
-	payload, err := new(dns.Msg).SetQuestion(dns.Fqdn(check.Name), dns.StringToType[check.Type]).Pack()
-	query := datagram{payload: payload}
+	query := datagram{payload: probe.DNSQuery(check)}
 
 	// By default, Unbound serves the tracker on loopback and refuses everyone else.
 	if dns.StringToRcode[check.ExpectedRcode] != dns.RcodeRefused {
 		query.refuses = isDNSRefusal
 	}
-	return query, err == nil
+	return query, query.payload != nil
 }
 
 // isDNSRefusal reads only the header, because the witness captures no more than the beginning of a response.

@@ -53,7 +53,9 @@ func (p *Prober) Visit(ctx context.Context, v Visit) spec.Handshakes {
 
 	req := request{from: netip.AddrPortFrom(r.source, port), to: v.To}
 	if v.UDP {
-		return query(ctx, r, req, v)
+		ctx, cancel := context.WithTimeout(ctx, spec.HandshakeTimeout)
+		defer cancel()
+		return req.query(ctx, r, spec.TunnelOptions{}, req.datagram(v.Query, routedHops), v.Refuses)
 	}
 	return p.socketFor(v.To.Addr()).series(ctx, r, req, v.Handshakes)
 }

@@ -21,21 +21,27 @@ const (
 	portUnreachable4, portUnreachable6 = 3<<8 | 3, 1<<8 | 4
 )
 
-// query sends a datagram until anything responds. It receives on a packet socket, because this host's firewall would drop
-// a response from the wrong address.
-func query(ctx context.Context, via route, r request, v Visit) spec.Handshakes {
-	ctx, cancel := context.WithTimeout(ctx, spec.HandshakeTimeout)
-	defer cancel()
-
-	silent := spec.Handshakes{Outcome: spec.HandshakeSilent, Client: r.from}
-	neighbor, err := linkAddress(ctx, via)
-	if errors.Is(err, unix.EHOSTUNREACH) {
-		return silent
-	}
+// Query sends a datagram to the VIP on a server, the way IPVS would, until anything responds or the context's deadline has come.
+func (p *Prober) Query(ctx context.Context, server netip.Addr, path spec.VIPPath, payload []byte) spec.Handshakes {
+	to := netip.AddrPortFrom(path.VIP, path.Port)
+	via, err := routeTo(Request{Server: server, To: to})
 	if err != nil {
 		return spec.Unusable(err.Error())
 	}
 
+	port, release, err := reservePort(via.source, unix.SOCK_DGRAM)
+	if err != nil {
+		return spec.Unusable(err.Error())
+	}
+	defer release()
+
+	r := request{from: netip.AddrPortFrom(via.source, port), to: to}
+	return r.query(ctx, via, path.Tunnel, r.datagram(payload, handshakeHops), nil)
+}
+
+// query repeats a packet until anything responds. It receives on a packet socket, because this host's firewall would drop a
+// response from the wrong address. The context must have a deadline.
+func (r request) query(ctx context.Context, via route, tunnel spec.TunnelOptions, datagram []byte, refuses func([]byte) bool) spec.Handshakes {
 	fd, err := openFiltered(linkProtocol(r.to.Addr()), datagramFilter(r.from))
 	if err != nil {
 		return spec.Unusable(err.Error())
@@ -43,15 +49,26 @@ func query(ctx context.Context, via route, r request, v Visit) spec.Handshakes {
 	socket := os.NewFile(uintptr(fd), "packet socket")
 	defer func() { _ = socket.Close() }()
 
-	packet := make([]byte, maxHeaders)
+	silent := spec.Handshakes{Outcome: spec.HandshakeSilent, Client: r.from}
+	out, err := openSender(ctx, via, Request{Server: via.server, To: r.to, Tunnel: tunnel}, &packetSocket{fd: fd})
+	if errors.Is(err, unix.EHOSTUNREACH) {
+		return silent
+	}
+	if err != nil {
+		return spec.Unusable(err.Error())
+	}
+	defer out.close()
+
+	deadline, _ := ctx.Deadline()
+	interval, packet := time.Until(deadline)/attempts, make([]byte, maxHeaders)
 	for range attempts {
-		if err := unix.Sendto(fd, r.datagram(v.Query), 0, neighbor); err != nil {
+		if err := out.send(datagram); err != nil {
 			return spec.Unusable(err.Error())
 		}
 
-		_ = socket.SetReadDeadline(time.Now().Add(spec.HandshakeTimeout / attempts)) // it fails only on a closed socket
+		_ = socket.SetReadDeadline(time.Now().Add(interval)) // it fails only on a closed socket
 		for n, err := socket.Read(packet); err == nil; n, err = socket.Read(packet) {
-			if result, ok := r.parseQueryResponse(packet[:n], v.Refuses); ok {
+			if result, ok := r.parseQueryResponse(packet[:n], refuses); ok {
 				return result
 			}
 		}
@@ -59,13 +76,13 @@ func query(ctx context.Context, via route, r request, v Visit) spec.Handshakes {
 	return silent
 }
 
-func (r request) datagram(payload []byte) []byte {
+func (r request) datagram(payload []byte, hops byte) []byte {
 	d := append(make([]byte, udpHeader), payload...)
 	binary.BigEndian.PutUint16(d, r.from.Port())
 	binary.BigEndian.PutUint16(d[2:], r.to.Port())
 	binary.BigEndian.PutUint16(d[4:], uint16(len(d)))
 	binary.BigEndian.PutUint16(d[6:], cmp.Or(r.transportChecksum(unix.IPPROTO_UDP, d), 0xffff)) // 0 means "no checksum"
-	return r.inIP(unix.IPPROTO_UDP, routedHops, d)
+	return r.inIP(unix.IPPROTO_UDP, hops, d)
 }
 
 // parseQueryResponse reads a packet that has passed datagramFilter.

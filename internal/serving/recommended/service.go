@@ -1,7 +1,6 @@
 package recommended
 
 import (
-	"cmp"
 	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -115,7 +114,7 @@ func deriveService(v *spec.VirtualServer, withdrawsVIP bool) spec.DerivedService
 		derived.Probe = true
 		derived.Reasons["/health_check"] = "a server without a check would keep its share of the clients after it has failed"
 	}
-	if probes.VIP != (spec.VIPPath{}) {
+	if probes.VIP != (spec.VIPPath{}) && !probes.OnDemand && !v.HealthCheck.RequiresVIP() {
 		derived.ProbeVIP = true
 		derived.Reasons["/health_check/require_vip"] = "a server that has lost the VIP would drop its share of the clients"
 	}
@@ -139,44 +138,4 @@ func deriveService(v *spec.VirtualServer, withdrawsVIP bool) spec.DerivedService
 func MayFailOpen(v *spec.VirtualServer, server spec.RealServer) bool {
 	check := v.Resolve(server).HealthCheck
 	return check != nil && check.Script == nil && !check.SelectsRole() && !v.Fences(server)
-}
-
-// Probes are the derived probes of a real server. The zero value means that it has none.
-type Probes struct {
-	// VIP is the path of its clients. It is the zero value if the server does not have the VIP.
-	VIP spec.VIPPath
-	// Own is the same request to the server's own address. Neither completes a handshake, for which MySQL would block the director.
-	Own spec.VIPPath
-	// Unchecked means that the server has no health check, so that Own judges it too. Otherwise, Own is only a control for VIP.
-	Unchecked bool
-	// UDPPort gets an empty datagram, unless it is 0.
-	UDPPort uint16
-}
-
-// ProbesOf returns the derived probes of a real server.
-func ProbesOf(v *spec.VirtualServer, address netip.AddrPort, server spec.RealServer) Probes {
-	// A server's own check is used as it is written, and only_when_active asks for fewer probes.
-	check := v.HealthCheck
-	isDecided := server.HealthCheck != nil || check != nil && (check.RequireVIP != nil || check.OnlyWhenActive)
-	if !v.Recommended || isDecided || v.Fences(server) {
-		return Probes{}
-	}
-
-	p := Probes{Own: spec.VIPPath{VIP: address.Addr()}, Unchecked: check == nil}
-	if crossesFamilies := address.IsValid() && spec.FamilyOf(address.Addr()) != v.AddressFamily(); !crossesFamilies {
-		p.VIP = v.PathToVIP(server)
-	}
-
-	port := cmp.Or(address.Port(), uint16(v.Port))
-	switch {
-	case !p.Unchecked && p.VIP == spec.VIPPath{}:
-		return Probes{}
-	case !p.Unchecked:
-		p.Own.Port = p.VIP.Port
-	case v.Protocol == spec.TCP:
-		p.Own.Port = port
-	case v.Protocol == spec.UDP:
-		p.UDPPort = port
-	}
-	return p
 }

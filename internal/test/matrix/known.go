@@ -12,19 +12,6 @@ type knownFailure struct {
 
 var knownFailures = []knownFailure{
 	{
-		cause: "wrr gives a stalled server its full share, while wlc avoids its waiting connections",
-		kinds: []Kind{LosesMore},
-		appears: func(r Row) bool {
-			isScheduled := r.Has(DefaultScheduler) && r.Has(NoPersistence) && r.Has(Short, ReusedPorts)
-			return isScheduled && r.Has(Stall) && !r.Has(HTTPCheck)
-		},
-	},
-	{
-		cause:   "a server that is gone gets weight 0, and the clients of its open connections are not reset",
-		kinds:   []Kind{Strands},
-		appears: func(r Row) bool { return r.Has(Lasting) && r.Has(Silence) && !r.Has(ExpiresConnections) },
-	},
-	{
 		cause:   "the kernel reports new connections to sync only after up to 2 s, so a crash loses them",
 		kinds:   []Kind{BreaksNew},
 		appears: func(r Row) bool { return r.Has(Lasting) && r.Has(Crash) },

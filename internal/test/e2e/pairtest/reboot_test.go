@@ -39,7 +39,6 @@ func syncSettings(group string) string {
 
 func newSyncedPair(t *testing.T, group string) *syncedPair {
 	t.Helper()
-	vip6 := netip.MustParseAddr("2001:db8::100")
 	p := &syncedPair{pair: &pair{Pair: fixture.MustPair(t, fixture.Config{IPv6: true, Readers: true}, vip.Addr(), vip6)}}
 	for i, rs := range p.Servers {
 		serveEcho(t, rs.Host)

@@ -1,20 +1,14 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
-	"slices"
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
-	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench/vms"
 )
 
@@ -29,6 +23,9 @@ type backend struct {
 	pageMoved atomic.Bool
 	// checks counts d1's requests for healthPath, and misses counts those that got status 404.
 	checks, misses atomic.Int64
+	// isStalled leaves all other requests without a response, and stalls counts those.
+	isStalled atomic.Bool
+	stalls    atomic.Int64
 }
 
 func (b *backend) start(ctx context.Context) error {
@@ -59,6 +56,12 @@ func (b *backend) removeVIP(ctx context.Context) error {
 }
 
 func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path != healthPath && b.isStalled.Load() {
+		b.stalls.Add(1)
+		<-r.Context().Done()
+		return
+	}
+
 	if r.URL.Path == healthPath {
 		client, _ := netip.ParseAddrPort(r.RemoteAddr) // the server has formatted it
 		fromD1, moved := client.Addr() == vms.DirectorAddress(vms.D1), b.pageMoved.Load()
@@ -76,28 +79,9 @@ func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // awaitCheck returns just after d1's next health check.
-func (b *backend) awaitCheck() error { return b.awaitNext(&b.checks) }
-
-// awaitVIPProbe returns just after d1's next packet of its own to the VIP. The agent sends it apart from the health check.
-func (b *backend) awaitVIPProbe() error {
-	const sourceAt = 14 + 12 // the destination follows it
-	addresses := slices.Concat(vms.DirectorAddress(vms.D1).AsSlice(), service.Addr().AsSlice())
-
-	var probes atomic.Int64
-	stop, err := traffic.Capture(b.host, unix.ETH_P_IP, func(_ time.Time, frame []byte) {
-		if len(frame) > sourceAt && bytes.HasPrefix(frame[sourceAt:], addresses) {
-			probes.Add(1)
-		}
-	})
-	if err != nil {
-		return err
-	}
-	return errors.Join(b.awaitNext(&probes), stop())
-}
-
-func (b *backend) awaitNext(checks *atomic.Int64) error {
-	before := checks.Load()
-	for deadline := time.Now().Add(3 * checkInterval); checks.Load() == before; time.Sleep(5 * time.Millisecond) {
+func (b *backend) awaitCheck() error {
+	before := b.checks.Load()
+	for deadline := time.Now().Add(3 * checkInterval); b.checks.Load() == before; time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("d1 does not check %s", b.host.Name())
 		}

@@ -32,6 +32,8 @@ type program interface {
 	install(ctx context.Context, s *vms.Site) error
 	// failover returns the shell commands that move the VIP away from a director, and that let it return.
 	failover() (begin, undo string)
+	// schedulerCommand returns the shell command that selects the scheduler for a stalled backend, or the usual one.
+	schedulerCommand(forStall bool) string
 }
 
 // agent is lvs-agent, configured by Terraform.
@@ -45,6 +47,8 @@ func (agent) String() string { return bench.Agent }
 func (agent) failover() (begin, undo string) {
 	return "lvs-agent failover web", "lvs-agent failover --undo web"
 }
+
+func (agent) schedulerCommand(bool) string { return "true" } // it keeps its default
 
 func (a agent) install(ctx context.Context, s *vms.Site) error {
 	for i := range s.Directors {
@@ -79,6 +83,14 @@ func (keepalived) String() string { return "keepalived" }
 
 func (keepalived) failover() (begin, undo string) {
 	return "echo 1 >/run/failover", "echo 0 >/run/failover"
+}
+
+func (keepalived) schedulerCommand(forStall bool) string {
+	scheduler := "mh -b mh-fallback,mh-port"
+	if forStall {
+		scheduler = "wlc"
+	}
+	return fmt.Sprintf("ipvsadm -E -t %s -s %s", service, scheduler)
 }
 
 func (keepalived) install(ctx context.Context, s *vms.Site) error {

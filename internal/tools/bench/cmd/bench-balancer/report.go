@@ -10,9 +10,15 @@ import (
 
 // report adds the lines of one row.
 func report(r *bench.Report, w row, ours, theirs outcome) {
-	if w.loss == oneBackend {
+	switch w.loss {
+	case oneBackend, noRequest:
 		r.Add(w.scenario+": time until no request fails", bench.Seconds, bench.Bound{}, compared(ours.failingFor.Seconds(), theirs.failingFor.Seconds())...)
-	} else {
+		if w.loss == noRequest {
+			r.Add("  lost requests", bench.Number, bench.Bound{}, compared(ours.failed-ours.recovered, theirs.failed-theirs.recovered)...)
+		}
+	case fewRequests:
+		r.Add(w.scenario+": failed requests", bench.Number, bench.Bound{}, compared(ours.failed, theirs.failed)...)
+	default:
 		var guarantee bench.Bound
 		if w.loss == noConnection {
 			guarantee.Below = 1

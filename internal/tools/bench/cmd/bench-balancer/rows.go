@@ -33,6 +33,8 @@ type row struct {
 	// repair prepares the site for the next row, after the clients have stopped. It may be nil.
 	repair step
 	loss   loss
+	// clients are steadyClients if they are the zero value.
+	clients clients
 }
 
 // loss is what a failure may cost the clients, which decides how it is measured.
@@ -42,6 +44,10 @@ const (
 	// oneBackend is the share of a failed backend. It is measured as a time, because a hash does not divide a few hundred
 	// requests evenly. No director can save the backend's connections, so they are not counted.
 	oneBackend loss = iota
+	// noRequest is measured like oneBackend, and also counts the requests that no retransmission has saved.
+	noRequest
+	// fewRequests is a number of requests.
+	fewRequests
 	// someTraffic is a number of requests and connections.
 	someTraffic
 	// noConnection is measured like someTraffic, but the agent guarantees that no connection breaks.
@@ -59,9 +65,18 @@ var rows = []row{{
 	repair: func(ctx context.Context, s *site) error { return s.backends[0].start(ctx) },
 }, {
 	name: "vip", scenario: "a backend loses the VIP", loss: oneBackend,
-	phase: betweenVIPProbes, watch: detection, verify: oneBackendServes,
+	phase: betweenChecks, watch: detection, verify: oneBackendServes,
 	fault:  func(ctx context.Context, s *site) error { return s.backends[0].removeVIP(ctx) },
 	repair: func(_ context.Context, s *site) error { return s.backends[0].addVIP() },
+}, {
+	name: "power", scenario: "a backend loses power", loss: noRequest, clients: impatientClients,
+	phase: betweenChecks, watch: detection, verify: oneBackendServes,
+	fault:  func(_ context.Context, s *site) error { return s.backends[0].host.Isolate() },
+	repair: func(_ context.Context, s *site) error { return s.backends[0].host.Restore() },
+}, {
+	name: "stall", scenario: "a backend stalls, while its check passes", loss: fewRequests, clients: slowClients,
+	phase: betweenChecks, watch: stalledRequests * slowClients.interval,
+	fault: setStalled(true), verify: requestsHaveStalled, repair: setStalled(false),
 }, {
 	name: "page", scenario: "the health page moves on all backends", loss: noConnection,
 	phase: betweenChecks, watch: detection, verify: checksMissedThePage,
@@ -90,17 +105,33 @@ func betweenChecks(_ context.Context, s *site) error {
 	return s.backends[0].awaitCheck()
 }
 
-func betweenVIPProbes(_ context.Context, s *site) error {
-	defer time.Sleep(checkInterval / 2)
-	return s.backends[0].awaitVIPProbe()
-}
-
 func betweenAdverts(_ context.Context, s *site) error {
 	defer time.Sleep(advertInterval / 2)
 	return s.Client.AwaitAdvert(3 * advertInterval)
 }
 
 func oneBackendServes(ctx context.Context, s *site) error { return s.servedBy(ctx, 1) }
+
+// stalledRequests is how many requests the clients send while a backend is stalled.
+const stalledRequests = 60
+
+// setStalled also gives each program its best scheduler for that.
+func setStalled(isStalled bool) step {
+	return func(ctx context.Context, s *site) error {
+		s.backends[0].isStalled.Store(isStalled)
+
+		command := s.program.schedulerCommand(isStalled)
+		_, err := vms.Shell(ctx, s.Directors[vms.D1], command)
+		return err
+	}
+}
+
+func requestsHaveStalled(_ context.Context, s *site) error {
+	if s.backends[0].stalls.Load() == 0 {
+		return errors.New("the stalled backend has got no request")
+	}
+	return nil
+}
 
 func setPageMoved(moved bool) step {
 	return func(_ context.Context, s *site) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,8 +12,6 @@ import (
 )
 
 const (
-	// requestInterval is the time between two requests, each on a new connection.
-	requestInterval = 20 * time.Millisecond
 	// patience limits a response. It covers the retransmissions during a takeover.
 	patience = 15 * time.Second
 	// undisturbed is the length of the control, in which the clients run before the fault.
@@ -21,12 +20,25 @@ const (
 	settle = 5 * time.Second
 )
 
+// clients send each request on a new connection.
+type clients struct {
+	// interval is the time between two requests, and timeout limits the response to one.
+	interval, timeout time.Duration
+}
+
+var (
+	steadyClients    = clients{interval: 20 * time.Millisecond, timeout: patience}
+	impatientClients = clients{interval: 20 * time.Millisecond, timeout: 5 * time.Second}
+	slowClients      = clients{interval: 400 * time.Millisecond, timeout: 10 * time.Second}
+)
+
 // outcome is what the clients saw in one row.
 type outcome struct {
 	// failedBefore counts the failed requests of the control, and failed those after it.
 	failedBefore, failed int
-	served               int
-	causes               string
+	// recovered counts the failed ones that a retransmission has saved, if the row follows them.
+	served, recovered int
+	causes            string
 	// failingFor is the time from the fault until the last failed request was sent.
 	failingFor time.Duration
 	// opened counts the lasting connections, and broken has the errors of those that broke.
@@ -66,15 +78,16 @@ func (s *site) try(ctx context.Context, w row) (o outcome, err error) {
 
 // observe runs the clients during the row's control and its fault.
 func (s *site) observe(ctx context.Context, w row) (o outcome, err error) {
-	probe := traffic.NewProbe(s.Client, service, requestInterval)
-	probe.Patience = patience
+	c := cmp.Or(w.clients, steadyClients)
+	probe := traffic.NewProbe(s.Client, service, c.interval)
+	probe.Patience, probe.FollowsLosses = c.timeout, w.loss == noRequest
 	var lasting connections
 	var faultAt time.Time
 
 	running, stop := context.WithCancel(ctx)
 	group, running := errgroup.WithContext(running)
 	group.Go(func() error { return probe.Run(running) })
-	if w.loss != oneBackend {
+	if w.loss == someTraffic || w.loss == noConnection {
 		group.Go(func() error { return lasting.run(running, s.Client) })
 	}
 	group.Go(func() error {
@@ -96,6 +109,7 @@ func (s *site) observe(ctx context.Context, w row) (o outcome, err error) {
 	err = group.Wait()
 
 	o.failed, o.causes, o.opened, o.broken = probe.Failures(), probe.Causes(), lasting.opened, lasting.broken
+	o.recovered = probe.Recovered()
 	o.failingFor = max(0, probe.LastFailure().Sub(faultAt))
 	for _, n := range probe.Answers() {
 		o.served += n

@@ -1,4 +1,4 @@
-package unanswered
+package realserver
 
 import (
 	"iter"

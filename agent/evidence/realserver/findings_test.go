@@ -1,4 +1,4 @@
-package unanswered
+package realserver
 
 import (
 	"cmp"
@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -28,8 +29,8 @@ var (
 // probeAttempts is how many sources a real probe tries.
 const probeAttempts = 3
 
-// site is a director with one service.
-type site struct {
+// sampledSite is a director with one service.
+type sampledSite struct {
 	*Watch
 	t        *testing.T
 	service  spec.VirtualServer
@@ -46,8 +47,8 @@ type site struct {
 	probes, read, connections int
 }
 
-func newSite(t *testing.T, method spec.ForwardingMethod) *site {
-	s := &site{
+func newSampledSite(t *testing.T, method spec.ForwardingMethod) *sampledSite {
+	s := &sampledSite{
 		t:       t,
 		service: spec.VirtualServer{Address: vip.Addr(), Port: 80, Protocol: spec.TCP, ForwardingMethod: method},
 		servers: map[netip.AddrPort]spec.RealServer{rs1: {}, rs2: {}},
@@ -60,20 +61,30 @@ func newSite(t *testing.T, method spec.ForwardingMethod) *site {
 			}
 			return map[string]spec.VirtualServer{"web": s.service}
 		},
-		InService:       func(string) map[netip.AddrPort]spec.RealServer { return maps.Clone(s.servers) },
-		Table:           s.entries,
-		Directors:       func() map[netip.Addr]bool { return map[netip.Addr]bool{partner: true} },
-		RewritesClients: func() bool { return s.rewrites },
-		IsSloppy:        func() bool { return s.isSloppy },
-		Probe:           s.probe,
-		Changed:         func() {},
-		Log:             slog.New(slog.DiscardHandler),
+		Running: func() spec.Desired {
+			return spec.Desired{
+				VirtualServers: map[string]spec.VirtualServer{"web": s.service}, RealServers: spec.Servers[spec.RealServer]{"web": s.servers},
+			}
+		},
+		Clients: s, Ledger: store.LedgerOf[Record](store.InMemory(), "liveness"), StatusChanged: func() {}, Log: slog.New(slog.DiscardHandler),
 	})
 	s.rounds(1)
 	return s
 }
 
-func (s *site) entries() iter.Seq[conntable.Entry] {
+func (s *sampledSite) ServersInService(string) map[netip.AddrPort]spec.RealServer {
+	return maps.Clone(s.servers)
+}
+
+func (*sampledSite) DirectorAddresses() map[netip.Addr]bool {
+	return map[netip.Addr]bool{partner: true}
+}
+
+func (s *sampledSite) RewritesClients() bool { return s.rewrites }
+func (s *sampledSite) IsSloppy() bool        { return s.isSloppy }
+func (*sampledSite) ReportsClients() bool    { return true }
+
+func (s *sampledSite) Table() iter.Seq[conntable.Entry] {
 	return func(yield func(conntable.Entry) bool) {
 		for _, e := range s.table {
 			if s.read++; !yield(e) {
@@ -83,7 +94,7 @@ func (s *site) entries() iter.Seq[conntable.Entry] {
 	}
 }
 
-func (s *site) probe(_ context.Context, _ string, servers []netip.AddrPort, clients []netip.Addr) map[netip.AddrPort]spec.Warning {
+func (s *sampledSite) ProbeServers(_ context.Context, _ string, servers []netip.AddrPort, clients []netip.Addr) map[netip.AddrPort]spec.Warning {
 	problems := map[netip.AddrPort]spec.Warning{}
 	for _, server := range servers {
 		s.probes++
@@ -95,7 +106,7 @@ func (s *site) probe(_ context.Context, _ string, servers []netip.AddrPort, clie
 }
 
 // connect adds an entry for each of some servers.
-func (s *site) connect(from netip.Addr, state string, servers ...netip.AddrPort) {
+func (s *sampledSite) connect(from netip.Addr, state string, servers ...netip.AddrPort) {
 	for _, server := range servers {
 		source := netip.AddrPortFrom(from, uint16(1000+s.connections))
 		s.connections++
@@ -103,19 +114,20 @@ func (s *site) connect(from netip.Addr, state string, servers ...netip.AddrPort)
 	}
 }
 
-func (s *site) rounds(n int) {
+func (s *sampledSite) rounds(n int) {
 	for range n {
-		s.round(context.Background())
+		s.Trigger()
+		s.sampleRound(context.Background())
 	}
 }
 
-func (s *site) silence(servers ...netip.AddrPort) {
+func (s *sampledSite) silence(servers ...netip.AddrPort) {
 	for _, server := range servers {
 		s.silent[server] = true
 	}
 }
 
-func (s *site) verdict() string {
+func (s *sampledSite) verdict() string {
 	f := s.Findings()["web"]
 	if f.All {
 		return "all"
@@ -123,7 +135,7 @@ func (s *site) verdict() string {
 	return fmt.Sprint(len(f.Servers))
 }
 
-func (s *site) wantNow(verdict string) {
+func (s *sampledSite) wantNow(verdict string) {
 	s.t.Helper()
 	if got := s.verdict(); got != verdict {
 		s.t.Errorf("the failing servers are %s, want %s", got, verdict)
@@ -134,10 +146,10 @@ func TestVerdicts(t *testing.T) {
 	t.Parallel()
 	const stuck, done = "SYN_RECV", "FIN_WAIT"
 	dr, nat := spec.DirectRouting, spec.NAT
-	breaks := func(s *site) { s.silence(rs1, rs2); s.connect(client, stuck, rs1, rs2); s.rounds(3) }
-	works := func(s *site) { s.connect(client, done, rs1, rs2); s.rounds(1) }
-	masquerades := func(s *site) { s.rewrites = true; s.silence(rs1, rs2) }
-	strays := func(s *site) {
+	breaks := func(s *sampledSite) { s.silence(rs1, rs2); s.connect(client, stuck, rs1, rs2); s.rounds(3) }
+	works := func(s *sampledSite) { s.connect(client, done, rs1, rs2); s.rounds(1) }
+	masquerades := func(s *sampledSite) { s.rewrites = true; s.silence(rs1, rs2) }
+	strays := func(s *sampledSite) {
 		s.connect(scanner, "ESTABLISHED", rs1, rs2)
 		s.connect(scanner, "CLOSE", rs1, rs2)
 		s.rounds(1)
@@ -145,19 +157,19 @@ func TestVerdicts(t *testing.T) {
 
 	for name, tt := range map[string]struct {
 		method spec.ForwardingMethod
-		story  func(*site)
+		story  func(*sampledSite)
 		want   string
 	}{
 		"no server responds":     {dr, breaks, "all"},
-		"old connections remain": {nat, func(s *site) { s.connect(client, "ESTABLISHED", rs1, rs2); s.rounds(1); breaks(s) }, "all"},
-		"the clients have left":  {nat, func(s *site) { s.connect(other, stuck, rs1); breaks(s); s.table = nil }, "all"},
-		"a closed port behind a masquerade": {nat, func(s *site) {
+		"old connections remain": {nat, func(s *sampledSite) { s.connect(client, "ESTABLISHED", rs1, rs2); s.rounds(1); breaks(s) }, "all"},
+		"the clients have left":  {nat, func(s *sampledSite) { s.connect(other, stuck, rs1); breaks(s); s.table = nil }, "all"},
+		"a closed port behind a masquerade": {nat, func(s *sampledSite) {
 			masquerades(s)
 			works(s)
 			s.reason = spec.ReasonServerRefuses
 			s.connect(client, "CLOSE", rs1)
 		}, "all"},
-		"one of two masqueraded servers fails a quiet service": {nat, func(s *site) {
+		"one of two masqueraded servers fails a quiet service": {nat, func(s *sampledSite) {
 			masquerades(s)
 			for range 3 {
 				s.connect(client, stuck, rs1)
@@ -166,17 +178,17 @@ func TestVerdicts(t *testing.T) {
 				s.rounds(1)
 			}
 		}, "1"},
-		"the only dr client has left":            {dr, func(s *site) { breaks(s); s.table = nil }, "all"},
-		"the only nat client is stuck":           {nat, func(s *site) { works(s); breaks(s) }, "all"},
-		"known clients fail behind a masquerade": {nat, func(s *site) { masquerades(s); works(s); breaks(s) }, "all"},
-		"one client is stuck just after the last served one": {dr, func(s *site) {
+		"the only dr client has left":            {dr, func(s *sampledSite) { breaks(s); s.table = nil }, "all"},
+		"the only nat client is stuck":           {nat, func(s *sampledSite) { works(s); breaks(s) }, "all"},
+		"known clients fail behind a masquerade": {nat, func(s *sampledSite) { masquerades(s); works(s); breaks(s) }, "all"},
+		"one client is stuck just after the last served one": {dr, func(s *sampledSite) {
 			works(s)
 			s.connect(client, stuck, rs1)
 			works(s)
 			s.silence(rs1)
 			s.connect(client, done, rs2)
 		}, "1"},
-		"sloppy, stray packets come first": {dr, func(s *site) {
+		"sloppy, stray packets come first": {dr, func(s *sampledSite) {
 			s.isSloppy = true
 			s.silence(rs1, rs2)
 			strays(s)
@@ -184,47 +196,47 @@ func TestVerdicts(t *testing.T) {
 				breaks(s)
 			}
 		}, "all"},
-		"sloppy, stray packets continue": {nat, func(s *site) { s.isSloppy = true; works(s); breaks(s); strays(s); s.wantNow("all") }, "all"},
-		"only one gets a client":         {dr, func(s *site) { s.silence(rs1, rs2); s.connect(client, stuck, rs1) }, "all"},
-		"only the witness passes":        {nat, func(s *site) { breaks(s); s.connect(partner, done, rs1, rs2) }, "all"},
-		"one of two is broken":           {dr, func(s *site) { s.silence(rs1); s.connect(client, stuck, rs1); s.connect(client, done, rs2) }, "1"},
-		"a closed port, unchecked": {nat, func(s *site) {
+		"sloppy, stray packets continue": {nat, func(s *sampledSite) { s.isSloppy = true; works(s); breaks(s); strays(s); s.wantNow("all") }, "all"},
+		"only one gets a client":         {dr, func(s *sampledSite) { s.silence(rs1, rs2); s.connect(client, stuck, rs1) }, "all"},
+		"only the witness passes":        {nat, func(s *sampledSite) { breaks(s); s.connect(partner, done, rs1, rs2) }, "all"},
+		"one of two is broken":           {dr, func(s *sampledSite) { s.silence(rs1); s.connect(client, stuck, rs1); s.connect(client, done, rs2) }, "1"},
+		"a closed port, unchecked": {nat, func(s *sampledSite) {
 			s.reason = spec.ReasonServerRefuses
 			s.silence(rs1, rs2)
 			s.connect(client, "CLOSE", rs1)
 		}, "all"},
-		"known clients fail behind a firewall": {dr, func(s *site) { s.silence(rs1, rs2); works(s); breaks(s) }, "all"},
+		"known clients fail behind a firewall": {dr, func(s *sampledSite) { s.silence(rs1, rs2); works(s); breaks(s) }, "all"},
 
-		"idle":                 {dr, func(s *site) { s.silence(rs1, rs2) }, "0"},
-		"half-open monitors":   {dr, func(s *site) { s.connect(client, stuck, rs1, rs2) }, "0"},
-		"one-armed nat":        {nat, func(s *site) { s.silence(rs1, rs2); s.connect(partner, stuck, rs1, rs2) }, "0"},
-		"clients reset":        {dr, func(s *site) { s.silence(rs1, rs2); s.connect(client, "CLOSE", rs1, rs2) }, "0"},
-		"a firewall, scanners": {dr, func(s *site) { s.silence(rs1, rs2); works(s); s.connect(scanner, stuck, rs1, rs2) }, "0"},
-		"a firewall, resets and a monitor": {dr, func(s *site) {
+		"idle":                 {dr, func(s *sampledSite) { s.silence(rs1, rs2) }, "0"},
+		"half-open monitors":   {dr, func(s *sampledSite) { s.connect(client, stuck, rs1, rs2) }, "0"},
+		"one-armed nat":        {nat, func(s *sampledSite) { s.silence(rs1, rs2); s.connect(partner, stuck, rs1, rs2) }, "0"},
+		"clients reset":        {dr, func(s *sampledSite) { s.silence(rs1, rs2); s.connect(client, "CLOSE", rs1, rs2) }, "0"},
+		"a firewall, scanners": {dr, func(s *sampledSite) { s.silence(rs1, rs2); works(s); s.connect(scanner, stuck, rs1, rs2) }, "0"},
+		"a firewall, resets and a monitor": {dr, func(s *sampledSite) {
 			s.silence(rs1, rs2)
 			s.connect(client, "CLOSE", rs1, rs2)
 			s.connect(scanner, stuck, rs1, rs2)
 		}, "0"},
-		"a firewall, and a server with only a monitor": {dr, func(s *site) {
+		"a firewall, and a server with only a monitor": {dr, func(s *sampledSite) {
 			s.silence(rs1, rs2)
 			s.connect(client, done, rs1)
 			s.connect(scanner, stuck, rs2)
 		}, "0"},
-		"nat, forged sources": {nat, func(s *site) {
+		"nat, forged sources": {nat, func(s *sampledSite) {
 			s.silence(rs1, rs2)
 			s.admitted = client
 			works(s)
 			s.connect(scanner, stuck, rs1, rs2)
 		}, "0"},
-		"nat, masqueraded":                 {nat, func(s *site) { s.rewrites = true; breaks(s) }, "0"},
-		"masqueraded, a client reconnects": {nat, func(s *site) { masquerades(s); works(s); breaks(s); works(s) }, "0"},
-		"masqueraded, a client reconnects to the other server": {nat, func(s *site) {
+		"nat, masqueraded":                 {nat, func(s *sampledSite) { s.rewrites = true; breaks(s) }, "0"},
+		"masqueraded, a client reconnects": {nat, func(s *sampledSite) { masquerades(s); works(s); breaks(s); works(s) }, "0"},
+		"masqueraded, a client reconnects to the other server": {nat, func(s *sampledSite) {
 			masquerades(s)
 			works(s)
 			breaks(s)
 			s.connect(client, "ESTABLISHED", rs2)
 		}, "0"},
-		"masqueraded, the servers return to service": {nat, func(s *site) {
+		"masqueraded, the servers return to service": {nat, func(s *sampledSite) {
 			masquerades(s)
 			works(s)
 			breaks(s)
@@ -233,7 +245,7 @@ func TestVerdicts(t *testing.T) {
 			s.rounds(1)
 			s.servers = servers
 		}, "0"},
-		"masqueraded, a monitor resets": {nat, func(s *site) {
+		"masqueraded, a monitor resets": {nat, func(s *sampledSite) {
 			masquerades(s)
 			works(s)
 			breaks(s)
@@ -243,16 +255,16 @@ func TestVerdicts(t *testing.T) {
 				s.wantNow("0")
 			}
 		}, "0"},
-		"masqueraded later, a client reconnects": {nat, func(s *site) { works(s); masquerades(s); breaks(s); works(s) }, "0"},
-		"masqueraded, the stuck entries expire":  {nat, func(s *site) { masquerades(s); works(s); breaks(s); s.table = nil }, "0"},
-		"the newest client is banned": {nat, func(s *site) {
+		"masqueraded later, a client reconnects": {nat, func(s *sampledSite) { works(s); masquerades(s); breaks(s); works(s) }, "0"},
+		"masqueraded, the stuck entries expire":  {nat, func(s *sampledSite) { masquerades(s); works(s); breaks(s); s.table = nil }, "0"},
+		"the newest client is banned": {nat, func(s *sampledSite) {
 			s.admitted = other
 			s.connect(other, done, rs1, rs2)
 			s.rounds(1)
 			works(s)
 			breaks(s)
 		}, "0"},
-		"a client is banned, and the other was stuck once": {nat, func(s *site) {
+		"a client is banned, and the other was stuck once": {nat, func(s *sampledSite) {
 			s.admitted = other
 			for _, from := range []netip.Addr{other, scanner, partner.Next(), partner.Next().Next()} {
 				s.connect(from, stuck, rs1)
@@ -263,14 +275,14 @@ func TestVerdicts(t *testing.T) {
 			s.rounds(1)
 			breaks(s)
 		}, "0"},
-		"the only client is banned, and gives up": {nat, func(s *site) { works(s); breaks(s); s.table = nil }, "0"},
-		"sloppy, a firewall and scanners": {dr, func(s *site) {
+		"the only client is banned, and gives up": {nat, func(s *sampledSite) { works(s); breaks(s); s.table = nil }, "0"},
+		"sloppy, a firewall and scanners": {dr, func(s *sampledSite) {
 			s.isSloppy = true
 			s.silence(rs1, rs2)
 			works(s)
 			s.connect(scanner, stuck, rs1, rs2)
 		}, "0"},
-		"sloppy, a firewall, a pool and one scan": {dr, func(s *site) {
+		"sloppy, a firewall, a pool and one scan": {dr, func(s *sampledSite) {
 			s.isSloppy = true
 			s.silence(rs1, rs2)
 			s.connect(client, "ESTABLISHED", rs1, rs2)
@@ -278,7 +290,7 @@ func TestVerdicts(t *testing.T) {
 			s.connect(scanner, stuck, rs1)
 			s.rounds(3)
 		}, "0"},
-		"sloppy, a firewall and a pool that has recovered": {dr, func(s *site) {
+		"sloppy, a firewall and a pool that has recovered": {dr, func(s *sampledSite) {
 			s.isSloppy = true
 			s.connect(client, "ESTABLISHED", rs1, rs2)
 			for range 3 {
@@ -287,20 +299,20 @@ func TestVerdicts(t *testing.T) {
 			s.wantNow("all")
 			s.table = nil
 		}, "0"},
-		"synced connections": {dr, func(s *site) {
+		"synced connections": {dr, func(s *sampledSite) {
 			s.silence(rs1, rs2)
 			s.connect(client, stuck, rs1)
 			s.table[0].Local = false
 		}, "0"},
 
-		"a probe passes again": {dr, func(s *site) { breaks(s); clear(s.silent) }, "0"},
-		"a client is served":   {dr, func(s *site) { breaks(s); s.table = nil; works(s) }, "0"},
-		"checks remove them":   {dr, func(s *site) { breaks(s); s.servers = nil }, "0"},
-		"the VIP has moved":    {dr, func(s *site) { breaks(s); s.isBackup = true }, "0"},
-		"another method":       {nat, func(s *site) { breaks(s); s.table, s.service.ForwardingMethod = nil, dr }, "0"},
+		"a probe passes again": {dr, func(s *sampledSite) { breaks(s); clear(s.silent) }, "0"},
+		"a client is served":   {dr, func(s *sampledSite) { breaks(s); s.table = nil; works(s) }, "0"},
+		"checks remove them":   {dr, func(s *sampledSite) { breaks(s); s.servers = nil }, "0"},
+		"the VIP has moved":    {dr, func(s *sampledSite) { breaks(s); s.isBackup = true }, "0"},
+		"another method":       {nat, func(s *sampledSite) { breaks(s); s.table, s.service.ForwardingMethod = nil, dr }, "0"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSite(t, tt.method)
+			s := newSampledSite(t, tt.method)
 			tt.story(s)
 			s.rounds(3)
 			s.wantNow(tt.want)
@@ -310,7 +322,7 @@ func TestVerdicts(t *testing.T) {
 
 func TestOneFailedProbeIsNoFinding(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, spec.DirectRouting)
+	s := newSampledSite(t, spec.DirectRouting)
 	s.silence(rs1, rs2)
 	s.connect(client, "SYN_RECV", rs1)
 
@@ -321,7 +333,7 @@ func TestOneFailedProbeIsNoFinding(t *testing.T) {
 
 func TestCostDoesNotGrowWithTheTable(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, spec.DirectRouting)
+	s := newSampledSite(t, spec.DirectRouting)
 
 	for range 5 {
 		for range 5000 {
@@ -337,7 +349,7 @@ func TestCostDoesNotGrowWithTheTable(t *testing.T) {
 
 func TestOldConnectionsThatEnterTheSampleEndNoFinding(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, spec.DirectRouting)
+	s := newSampledSite(t, spec.DirectRouting)
 	s.connect(client, "FIN_WAIT", rs1, rs2)
 	s.connect(client, "SYN_RECV", rs1, rs2)
 	for range sampleSize {
@@ -359,7 +371,7 @@ func TestAReorderedTableHidesNoOutage(t *testing.T) {
 	t.Parallel()
 	for _, size := range []int{sampleSize * 3 / 2, 8 * sampleSize, 60 * sampleSize} {
 		for seed := range uint64(10) {
-			s := newSite(t, spec.DirectRouting)
+			s := newSampledSite(t, spec.DirectRouting)
 			s.connect(client, "SYN_RECV", rs1, rs2)
 			for range size / 2 {
 				s.connect(other, "FIN_WAIT", rs1, rs2)
@@ -378,7 +390,7 @@ func TestAReorderedTableHidesNoOutage(t *testing.T) {
 
 func TestOneOfTwoMasqueradedServersFails(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, spec.NAT)
+	s := newSampledSite(t, spec.NAT)
 	s.rewrites = true
 	s.silence(rs1, rs2)
 

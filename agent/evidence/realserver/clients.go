@@ -1,4 +1,4 @@
-package unanswered
+package realserver
 
 import (
 	"net/netip"
@@ -7,30 +7,18 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// sight is what a probe of a real server can show.
-type sight int
-
-const (
-	// untested means that no client has been served yet. A failed probe counts.
-	untested sight = iota
-	// doubtful means that only unproven clients have been served, so the probe may be blind.
-	doubtful
-	// sighted means that the probe passes when clients are served.
-	sighted
-	// blind means that it fails even then, as behind a firewall that admits only clients.
-	blind
-)
-
-// server is the evidence about a real server that is in service.
-type server struct {
+// serverClients is what the connection table shows about a real server that is in service.
+type serverClients struct {
+	server    *server
 	method    spec.ForwardingMethod
 	isChecked bool
-	sight     sight
+	// trust is that of the SYN which tests a suspect. It is the server's own if a derived probe sends the same SYN.
+	trust *trust
 	// outdated has the half-open connections that are older than the last served client, or than the server's time in service.
 	// It is nil until the first observation.
 	outdated map[connection]bool
-	// isExcused means that a client of another server has outdated them since this one last served.
-	isExcused bool
+	// hasSecondChance means that a client of another server has outdated them since this one last served.
+	hasSecondChance bool
 
 	// stuck and served are the clients of the current round. hasNewAttempts means that more are half open than before, and
 	// wasReset that the port may be closed.
@@ -41,10 +29,10 @@ type server struct {
 	problem  spec.Warning
 }
 
-func (one *server) isCalibrated() bool { return one.sight == sighted || one.sight == blind }
+func (one *serverClients) isTested() bool { return *one.trust == passes || *one.trust == filtered }
 
 // observe decides which clients of a round are stuck, and which are served.
-func (one *server) observe(o observation, isBlind bool) {
+func (one *serverClients) observe(o observation, isFiltered bool) {
 	one.served, one.stuck = o.served, nil
 	one.hasNewAttempts = len(o.halfOpen) > len(o.stuck)
 
@@ -57,34 +45,34 @@ func (one *server) observe(o observation, isBlind bool) {
 	}
 
 	switch {
-	case isBlind:
+	case isFiltered:
 		// No probe can verify such a client, and an alarm needs evidence.
 		one.served = slices.Concat(one.served, o.unproven)
 	case one.wasReset:
 		one.stuck = slices.Concat(o.refused, o.unproven)
 	}
 
-	if len(o.unproven) > 0 && one.sight == untested {
-		one.sight = doubtful
+	if len(o.unproven) > 0 && *one.trust == untested {
+		*one.trust = unverified
 	}
 
 	if hasResponded := len(one.served)+len(o.refused) > 0; hasResponded || one.outdated == nil {
-		one.outdated, one.isExcused = setOf(o.halfOpen), false
+		one.outdated, one.hasSecondChance = setOf(o.halfOpen), false
 	}
 
 	// An outdated entry proves nothing. It is still a reason to probe: wlc sends no further client to a server that has one.
 	for _, c := range o.stuck {
-		if !isBlind || !one.outdated[c] {
+		if !isFiltered || !one.outdated[c] {
 			one.stuck = append(one.stuck, c.client.Addr())
 		}
 	}
 }
 
-// excuse outdates the half-open connections when another server has served a client, since all may have recovered from one failure.
+// giveSecondChance outdates the half-open connections when another server has served a client, since all may have recovered from one failure.
 // Connections that get stuck after that are this server's own failure.
-func (one *server) excuse(o observation) {
-	if !one.isExcused {
-		one.outdated, one.isExcused = setOf(o.halfOpen), true
+func (one *serverClients) giveSecondChance(o observation) {
+	if !one.hasSecondChance {
+		one.outdated, one.hasSecondChance = setOf(o.halfOpen), true
 	}
 }
 
