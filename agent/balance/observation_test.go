@@ -174,7 +174,7 @@ func changeBoth(s *story, checks *fakeChecks, one, all *twin) {
 func compareTwins(t *testing.T, step int, one, all *twin) {
 	t.Helper()
 	options := cmp.Options{
-		cmp.AllowUnexported(states{}, poolState{}, serverState{}, drainState{}), cmpopts.EquateEmpty(), cmpopts.IgnoreFields(observation{}, "at"),
+		cmp.AllowUnexported(states{}, poolState{}, serverState{}, pause{}, drainState{}), cmpopts.EquateEmpty(), cmpopts.IgnoreFields(observation{}, "at"),
 		cmp.AllowUnexported(observation{}), cmpopts.IgnoreFields(observation{}, "stats", "scope", "services"),
 		cmpopts.EquateComparable(netip.Addr{}, netip.AddrPort{}, ipvs.ServiceKey{}, spec.ServerKey{}, ipvs.Destination{}),
 	}

@@ -36,7 +36,7 @@ func TestEveryPauseIsCountedButFewAreEvents(t *testing.T) {
 		for _, e := range d.events.Since(time.Time{}, spec.EventServerPaused) {
 			reasons = append(reasons, e.Reason)
 		}
-		want := []string{"connection refused", "2 times since the last event, the latest because: connection refused"}
+		want := []string{"2 times since the last event, the latest because: connection refused", "connection refused"} // the newest first
 		if diff := cmp.Diff(want, reasons); diff != "" {
 			t.Errorf("events (-want +got):\n%s", diff)
 		}

@@ -765,6 +765,7 @@ func TestScriptHealth(t *testing.T) {
 				Latency:      spec.Duration(100 * time.Millisecond),
 				Changed:      at,
 				Flaps:        1,
+				Failures:     2,
 				PassesNeeded: 2,
 				Phase:        spec.CheckRunning,
 			},

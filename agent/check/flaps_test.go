@@ -122,6 +122,7 @@ func TestFactsDescribeTheLastRounds(t *testing.T) {
 			Latency:      spec.Duration(100 * time.Millisecond),
 			Changed:      begin.Add(5100 * time.Millisecond),
 			Flaps:        1,
+			Failures:     4,
 			PassesNeeded: 2,
 			Phase:        spec.CheckRunning,
 		}

@@ -90,7 +90,8 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 		warn(s, staging.Warning(v.stored, name))
 	}
 
-	service, confirmed := v.running.VirtualServers[name], v.RealServers.Confirmed(name)
+	service := v.running.VirtualServers[name]
+	confirmed := sync.OnceValue(func() map[netip.AddrPort]bool { return v.RealServers.Confirmed(name) })
 	for server, status := range s.RealServers {
 		address, err := netip.ParseAddrPort(server)
 		if err != nil {
@@ -99,7 +100,7 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 
 		config, isConfigured := v.running.RealServers[name][address]
 		if isConfigured && service.Resolve(config).HealthCheck == nil {
-			status.Unconfirmed = status.Healthy && !confirmed[address]
+			status.Unconfirmed = status.Healthy && !confirmed()[address]
 			s.RealServers[server] = status
 		}
 		if facts, ok := v.Checker.Facts(spec.ServerKey{VirtualServer: name, Address: address}); ok {

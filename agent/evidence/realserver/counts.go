@@ -61,6 +61,9 @@ func (p *pile) size() uint32 { return p.counts.Active - p.floor }
 
 func (p *pile) restart() { p.floor, p.since = p.counts.Active, time.Time{} }
 
+// excess returns by how much a count exceeds another, or 0.
+func excess(n, over uint32) uint32 { return n - min(n, over) }
+
 // pollCounts surveys all services now and then, and polls the busy ones in between, until the context is done.
 func (w *Watch) pollCounts(ctx context.Context) {
 	var refusals refusalWatch
@@ -202,22 +205,30 @@ func (t *traffic) survey(stats ipvs.ServiceStats) {
 	t.entries, t.packets = entries, packets
 }
 
-// count updates the piles. A new weight changes what the other servers get, so it restarts all of them.
+// count updates the piles.
 func (v *service) count(actual ipvs.Service, stats ipvs.ServiceStats) {
-	isReweighted, anyFinished := v.traffic.readAt.IsZero(), false
+	// A server that leaves or returns changes what the others get. Any other weight does not count, or a slow start would leave no time.
+	isFirst, isReweighted := v.traffic.readAt.IsZero(), false
 	for address, s := range v.servers {
-		p, weight, now := &s.pile, actual.Destinations[address].Weight, stats.Destinations[address].Connections
-		hasFinished := now.Inactive > p.counts.Inactive || now.Active < p.counts.Active
+		isReweighted = isReweighted || (actual.Destinations[address].Weight == 0) != (s.pile.weight == 0)
+	}
 
-		// A slow start changes the weight every second, which would leave no time for a pile.
-		isReweighted = isReweighted || (weight == 0) != (p.weight == 0)
-		anyFinished = anyFinished || hasFinished
-		p.weight, p.counts = weight, now
+	anyFinished := false
+	for address, s := range v.servers {
+		p, now := &s.pile, stats.Destinations[address].Connections
+		finished := max(excess(now.Inactive, p.counts.Inactive), excess(p.counts.Active, now.Active))
+		anyFinished = anyFinished || finished > 0
+		s.stall.noteFinished(finished)
+
+		wasInService := p.weight > 0
+		if !wasInService {
+			p.restart()
+		}
+		p.weight, p.counts = actual.Destinations[address].Weight, now
 
 		switch {
-		case hasFinished:
+		case finished > 0, isFirst, isReweighted && wasInService:
 			p.restart()
-			s.stall.noteFinish()
 		case p.size() > 0 && p.since.IsZero():
 			p.since, p.finishes = v.traffic.readAt, v.traffic.finishes
 		}
@@ -227,10 +238,4 @@ func (v *service) count(actual ipvs.Service, stats ipvs.ServiceStats) {
 		v.traffic.finishes++
 	}
 	v.traffic.readAt = time.Now()
-
-	if isReweighted {
-		for _, s := range v.servers {
-			s.pile.restart()
-		}
-	}
 }

@@ -70,6 +70,8 @@ type round struct {
 	reasons  [kinds]string
 	// roundTrip is how long a SYN or a ping took to pass, or 0.
 	roundTrip time.Duration
+	// ignoresDirector means that the server replies to ARP, but not on its own address.
+	ignoresDirector bool
 	// portOnVIP is the outcome of a datagram to the VIP, after the server's own address has refused one.
 	portOnVIP outcome
 }
@@ -130,6 +132,7 @@ func (r *round) add(other round) {
 			r.outcomes[k], r.reasons[k] = o, other.reasons[k]
 		}
 	}
+	r.ignoresDirector = r.ignoresDirector || other.ignoresDirector
 	r.roundTrip, r.portOnVIP = max(r.roundTrip, other.roundTrip), max(r.portOnVIP, other.portOnVIP)
 }
 
@@ -158,7 +161,8 @@ func (w *Watch) knockOnBoth(ctx context.Context, t *target) (r round) {
 	}
 
 	r.add(w.knock(ctx, t, onOwnAddress, own, probeTimeout))
-	if own.Port == 0 && r.outcomes[onOwnAddress] == silent && w.repliesToARP(ctx, t.address.Addr()) {
+	r.ignoresDirector = r.outcomes[onOwnAddress] == silent && w.repliesToARP(ctx, t.address.Addr())
+	if r.ignoresDirector && own.Port == 0 {
 		r.outcomes[onOwnAddress] = skipped // it limits or drops pings
 	}
 
@@ -176,7 +180,7 @@ func (w *Watch) repliesToARP(ctx context.Context, host netip.Addr) bool {
 	if iface == "" {
 		return false
 	}
-	replies, _ := w.config.Network.Solicit(ctx, iface, host, timeout) // without a reply, the ping stands
+	replies, _ := w.config.Network.Solicit(ctx, iface, host, timeout) // without a reply, the other probes stand
 	return replies
 }
 

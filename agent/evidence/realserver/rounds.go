@@ -124,8 +124,8 @@ func (w *Watch) recordRound(ctx context.Context, s *server, r round, hasServed f
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	// An examination has a newer result if the server has passed during this round.
-	if s.hints.passedAt.After(r.began) {
+	// An examination during this round has a newer result.
+	if s.hints.passedAt.After(r.began) || s.failingSince.After(r.began) {
 		return
 	}
 

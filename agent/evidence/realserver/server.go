@@ -166,9 +166,10 @@ func (s *server) noteResponses(r round) {
 		s.history.responded = now
 	}
 
-	// A server that replies to pings is there. If it drops the SYN, it is overloaded or has a new firewall, and its clients show which.
+	// A server that replies to pings or ARP is there. If it drops the SYN, it is overloaded or has a new firewall, and its clients show which.
 	k, _, _ := s.target.handshake()
-	if r.outcomes[k] == passed || r.outcomes[k] == silent && r.outcomes[byPing] == passed {
+	isThere := r.outcomes[byPing] == passed || r.ignoresDirector
+	if r.outcomes[k] == passed || r.outcomes[k] == silent && isThere {
 		s.paused = ""
 	}
 
@@ -247,9 +248,9 @@ func (s *server) reviewReturn(r round) {
 		s.out.retry = time.Now().Add(retryAfter)
 	}
 
-	ignoresDirector := r.outcomes[onOwnAddress] == silent
+	ignoresAll := r.outcomes[onOwnAddress] == silent || r.ignoresDirector
 	ignoresOnlyProbe := r.outcomes[by] == silent && r.outcomes[byPing] == passed
-	mayBeFiltered := s.trust[by] != passes || ignoresDirector || ignoresOnlyProbe
+	mayBeFiltered := s.trust[by] != passes || ignoresAll || ignoresOnlyProbe
 	isRetried := mayBeFiltered && time.Now().After(s.out.retry)
 	if !isOver && !isRetried {
 		s.out.fault = cmp.Or(r.fault(by), s.out.fault) // the ledger lacks it

@@ -23,14 +23,20 @@ const (
 // stall is the state of a stalled server. It has a reason until the server is resumed.
 type stall struct {
 	reason string
-	// floor and since are those of its pile.
-	floor uint32
-	since time.Time
-	// repeatsUntil is how long a resumed server is suspected, unless it finishes a connection.
+	// These are those of its pile.
+	floor, size uint32
+	since       time.Time
+	// repeatsUntil is how long a resumed server is suspected, unless it finishes more connections than were left of its pile.
 	repeatsUntil time.Time
+	left         uint32
 }
 
-func (s *stall) noteFinish() { s.repeatsUntil = time.Time{} }
+func (s *stall) noteFinished(n uint32) {
+	if n > s.left {
+		s.repeatsUntil = time.Time{}
+	}
+	s.left -= min(n, s.left)
+}
 
 // reviewStalls reports whether a server has stalled or is resumed.
 func (v *service) reviewStalls() (changed bool) {
@@ -60,7 +66,7 @@ func (v *service) reviewStalls() (changed bool) {
 			changed = true
 		case s.stall.reason == "" && s.hasStalled(share):
 			reason := fmt.Sprintf("it has finished none of its last %d connections, while the other servers finish theirs", s.pile.size())
-			s.stall, changed = stall{reason: reason, floor: s.pile.floor, since: s.pile.since}, true
+			s.stall, changed = stall{reason: reason, floor: s.pile.floor, size: s.pile.size(), since: s.pile.since}, true
 		}
 	}
 	return changed
@@ -95,7 +101,7 @@ func (s *server) hasCaughtUp(share float64) bool {
 func (s *server) resumeFromStall() {
 	hasWaited := time.Since(s.stall.since) >= stallTime
 
-	s.stall = stall{}
+	s.stall = stall{left: min(s.pile.counts.Active, s.stall.size)}
 	if hasWaited {
 		s.stall.repeatsUntil = time.Now().Add(maxStall)
 	}

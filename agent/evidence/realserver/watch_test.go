@@ -34,7 +34,6 @@ func TestServerWithoutClientsIsTakenOutOnlyWithProof(t *testing.T) {
 		"it admits only clients":         {nil, []string{"dead|1m|"}},
 		"only on its own address":        {nil, []string{"novip|1m|", "dead|18s|" + silence, "novip|4s|"}},
 		"it binds only the VIP":          {nil, []string{"|5s|", "onlyvip|30s|"}},
-		"a new firewall":                 {nil, []string{"|9s|", "dead serving|20s|", "dead|1m|", "|40s|", "dead|18s|" + silence}},
 		"a firewall while it is idle":    {nil, []string{"|5s|", "dead|4m|" + silence, "dead serving|2m|", "dead|10m|"}},
 		"a closed port is not retried":   {nil, []string{"|5s|", "closed|11s|" + refusal, "closed serving|10m|" + refusal}},
 		"pings stop":                     {[]string{checked}, []string{"|5s|", "noping|2m|"}},
@@ -180,6 +179,31 @@ func TestWorkingServerIsNeverPaused(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestClientsShowThatANewFirewallDropsTheProbes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := busySite(t, "lasting")
+		s.set(1, "lasting nosyn noping")
+
+		var paused time.Duration
+		for range 1200 {
+			if time.Sleep(100 * time.Millisecond); s.verdict(1).Out != "" {
+				t.Fatal("the server is out")
+			}
+			if s.verdict(1).Paused != "" {
+				paused += 100 * time.Millisecond
+			}
+		}
+		if paused > 5*time.Second {
+			t.Errorf("the server was paused for %s", paused)
+		}
+
+		s.edit(func() { s.rate = 0 })
+		if s.watchFor(time.Minute) {
+			t.Error("without clients, the filtered probe counts again")
+		}
+	})
 }
 
 func TestDirectorWithoutNetworkPausesNothing(t *testing.T) {
