@@ -67,9 +67,8 @@ func (s *session) readTable(ctx context.Context, added func(conntable.Entry, rec
 	}
 }
 
-// learn fetches the connections of each peer that is due, until the context is done.
+// learn fetches the connections of each peer that is due, until the context is done. The kernel must be prepared.
 func (s *session) learn(ctx context.Context) {
-	s.awaitPrepared(ctx)
 	if err := s.feedEarly(ctx); err != nil && ctx.Err() == nil {
 		s.Log.Warn("could not learn the connections that were reported during the start", "error", err)
 	}

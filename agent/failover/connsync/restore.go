@@ -23,7 +23,7 @@ const slotsPerLock = 4096
 type restores struct {
 	// returned has the servers whose connections are to be fed, and ended those whose connections are to be forgotten.
 	returned, ended map[serverKey]bool
-	// reseed asks for the connections of a service that was not covered before, and refetch for the peers' source NAT ports.
+	// reseed asks for the connections that the kernel has not reported, and refetch for the peers' source NAT ports.
 	reseed, refetch bool
 	// fed is closed when the work up to now is done. It is nil if there is none.
 	fed  chan struct{}

@@ -187,8 +187,17 @@ func (s *session) run(ctx context.Context) error {
 	tasks.Go(func() { s.serveRequests(listening) })
 	tasks.Go(func() { s.copyTranslations(copying) })
 
+	wasPrepared := s.Prepared(ctx)
 	s.seed(ctx)
-	tasks.Go(func() { s.learn(ctx) })
+	tasks.Go(func() {
+		s.awaitPrepared(ctx)
+
+		// The kernel has reported none of the connections that began after the seed and before its daemon ran.
+		if !wasPrepared {
+			s.schedule(func(r *restores) { r.reseed = true })
+		}
+		s.learn(ctx)
+	})
 	tasks.Go(func() { s.restoreServers(ctx) })
 	tasks.Go(func() { s.replaceTemplates(ctx) })
 	tasks.Go(func() { s.watchInherited(ctx) })

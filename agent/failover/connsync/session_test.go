@@ -59,6 +59,7 @@ type host struct {
 	conntrack fakeConntrack
 	// The lan's mutex guards the rest.
 	kernel                       map[key]record
+	table                        []conntable.Entry
 	unplugged, dropsIn, dropsOut bool
 	beforeFeed                   func()
 	watcher                      func(Opening)
@@ -68,11 +69,11 @@ type host struct {
 }
 
 func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
-	h := &host{lan: l, inbox: make(chan func(func([]byte, Arrival)), 4096), kernel: map[key]record{}}
+	h := &host{lan: l, inbox: make(chan func(func([]byte, Arrival)), 4096), kernel: map[key]record{}, table: table}
 	h.conntrack.sources = map[netip.AddrPort]netip.AddrPort{}
 	h.session = newSession(Config{
 		Sources: func() Sources { return translating }, Conntrack: &h.conntrack,
-		Table: slices.Values(table), Prepared: h.prepared, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
+		Table: h.entries, Prepared: h.prepared, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers: func() Servers { return routed }, Remote: func() []netip.AddrPort { return nil },
 	}, h, testSyncID, newServices())
 	if l.derived {
@@ -88,6 +89,12 @@ func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
 	}
 	t.Cleanup(h.stop)
 	return h
+}
+
+func (h *host) entries(yield func(conntable.Entry) bool) {
+	var table []conntable.Entry
+	h.lan.locked(func() { table = h.table })
+	slices.Values(table)(yield)
 }
 
 func (h *host) prepared(context.Context) (yes bool) {
@@ -297,6 +304,22 @@ func TestConnectionsFromBeforeTheAgentStartedAreReplayed(t *testing.T) {
 		l.start(t, entry(0, "ESTABLISHED"), entry(1, "TIME_WAIT"))
 		time.Sleep(time.Second)
 		d1.wantOpen(t, 1)
+	})
+}
+
+func TestConnectionThatBeginsBeforeTheDaemonRunsIsSynced(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l := &lan{booting: true}
+		active, backup := l.start(t), l.start(t)
+		time.Sleep(2 * helloInterval)
+
+		unreported := entry(0, "ESTABLISHED")
+		unreported.Local = true
+		l.locked(func() { active.table, l.booting = []conntable.Entry{unreported}, false })
+
+		time.Sleep(2 * helloInterval)
+		backup.wantOpen(t, 1)
 	})
 }
 
