@@ -97,16 +97,19 @@ REMAINING = $(if $(wildcard $(REPORT)/unit-long.report),testacc-long,test-guides
 .PHONY: test-long
 test-long: lab-tools acc-tools ## after `make test`, run the remaining long tests, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
-	@$(call in-turn,builds-and-tools $(REMAINING) 'lab-scenarios FILLER=$(SIMULATION)' lab-stacks lab-emulated lab-cluster); \
+	@$(call in-turn,builds-and-tools $(REMAINING) scenarios-and-sim lab-stacks lab-emulated lab-cluster); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(PR_SUITES) $(LONG_SUITES); exit $$status
 
 # Each of these pairs parts that would leave a CPU idle. Only the first runs compilers.
-.PHONY: builds-and-tools unit-and-acc-long
+.PHONY: builds-and-tools unit-and-acc-long scenarios-and-sim
 builds-and-tools:
 	@$(MAKE) -k -j2 --output-sync=target stack-tools test-tools lab-build build-variants
 
 unit-and-acc-long:
 	@$(MAKE) -k -j2 --output-sync=target testacc-long unit-long
+
+scenarios-and-sim:
+	@$(MAKE) -k -j2 --output-sync=target lab-scenarios sim-long
 
 .PHONY: test-race
 test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tests and the provider with the race detector

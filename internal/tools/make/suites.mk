@@ -23,7 +23,7 @@ CLUSTER := ./internal/tools/demo/cmd/demo-cluster ./internal/test/model/cmd/mode
 
 # An emulated CPU needs a whole host CPU. Two guests divide the tests by this pattern.
 EMULATED      := ./internal/test/e2e/stocktest
-EMULATED_HALF := ^Test(Example|Apply|StatusReportsAForward)
+EMULATED_HALF := ^Test(Example|Apply|Rejected|StatusReportsAForward)
 
 # Slow packages that start no goroutine and share no state, which the race detector omits.
 SEQUENTIAL := ./internal/test/model/edit ./internal/test/doctest ./agent/vrrp/internal/election
@@ -31,12 +31,12 @@ SEQUENTIAL := ./internal/test/model/edit ./internal/test/doctest ./agent/vrrp/in
 # The same for slow tests in other packages.
 SEQUENTIAL_TESTS := ^Test(Checklist_|NoPrefixOfATokenFile|RankingDependsNeither|PropertiesOfAll)
 
-# Its tests run on one thread and a simulated clock. test-long makes it the FILLER of lab-scenarios, whose last
-# minutes would leave a CPU idle.
+# Its tests run on one thread and a simulated clock, so they can use the CPU time that lab-scenarios leaves.
 SIMULATION := ./agent/sim
 
-# How many lab packages run at a time. Each keeps almost half a CPU busy.
-LAB_JOBS ?= $(shell echo $$(($$(nproc) * 2)))
+# How many lab packages run at a time. Each keeps almost half a CPU busy, and needs the rest for its peaks: on a saturated host,
+# guests stall for long enough to fail over.
+LAB_JOBS ?= $(shell echo $$((($$(nproc) * 3 + 1) / 2)))
 
 # Restricts every suite to some packages: make lab ONLY=./internal/test/e2e/pairtest
 ONLY ?= ./...
@@ -45,13 +45,13 @@ ONLY ?= ./...
 SHORT = $(if $(LVS_ALL_CASES),,-short)
 
 # With all cases, servicetest alone takes over an hour.
-SUITE_TIMEOUT = $(if $(LVS_ALL_CASES),100m,40m)
+SUITE_TIMEOUT = $(if $(LVS_ALL_CASES),100m,50m)
 
 COMMA := ,
 
 SHORT_SUITES := unit acc main
 PR_SUITES    := guides unit-long
-LONG_SUITES  := acc-long tools scenarios stacks emulated-run emulated-skip cluster
+LONG_SUITES  := acc-long tools scenarios sim-long stacks emulated-run emulated-skip cluster
 RACE_SUITES  := race race-provider race-wire
 
 # A missing prerequisite of the lab is a failure, except in `make test`.
@@ -117,7 +117,7 @@ lab-build: lab-tools
 race-build:
 	@export CGO_ENABLED=1; $(call compile,./...,$(NOT_RACE),-race)
 
-.PHONY: quick-suite unit unit-long unit-sim wire test-tools
+.PHONY: quick-suite unit unit-long unit-sim sim-long wire test-tools
 quick-suite:
 	@$(call run-suite,quick,./...,$(GUEST) $(WIRE) ./provider,-- -p 4 -parallel 4 -short)
 
@@ -129,6 +129,9 @@ unit-long: testrun
 
 unit-sim: testrun
 	@$(call run-suite,sim,$(SIMULATION),,-- $(SHORT))
+
+sim-long: testrun
+	@$(call run-suite,sim-long,$(SIMULATION),,-- -exec 'nice -n 15')
 
 wire: needed unit-tools ## run the tests that use network namespaces; CI runs them in test-race
 	@$(CGO_ENV); $(call run-suite,wire,$(WIRE),,-- -p 3 -parallel 4 $(RACE))
@@ -171,7 +174,7 @@ lab-main: testrun terraform demo-needed build
 	@$(LAB_ENV); $(call run-suite,main,$(MAIN),,-- -short)
 
 lab-scenarios: lab-tools ## run each real-kernel and systemd scenario, as CI does; ONLY=./internal/test/e2e/pairtest, LAB_JOBS=2
-	@$(LAB_ENV); $(call run-suite,scenarios,$(SLOW_GUEST) $(FILLER) $(GUEST),$(CLUSTER) $(EMULATED) $(TOOLING) $(STACK_TESTS),-- -p $(LAB_JOBS))
+	@$(LAB_ENV); $(call run-suite,scenarios,$(SLOW_GUEST) $(GUEST),$(CLUSTER) $(EMULATED) $(TOOLING) $(STACK_TESTS),-- -p $(LAB_JOBS))
 
 lab-emulated: lab-tools
 	@$(MAKE) -k -j2 --output-sync=target emulated-run emulated-skip

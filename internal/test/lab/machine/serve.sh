@@ -12,7 +12,7 @@ exec 3<>/dev/ttyS0
 stty raw -echo <&3
 echo up >&3
 # Reports each wait of 250 ms that takes twice as long, without starting a process. The uptime ignores steps of the clock.
-bash -c 'exec 4<> <(:)
+bash -c 'exec 4<> <(:) || exit
 	while read -r before _ </proc/uptime; do
 		read -rt 0.25 -u 4
 		read -r after _ </proc/uptime
