@@ -9,5 +9,5 @@
 //   - portable.go, selected by the build tag "portable" and on other architectures, uses only syscall and x/sys/unix. Under
 //     CPU load it sends periodic datagrams less punctually, and it uses more CPU time while idle and to start a program.
 //
-// Both share start.go, and the one pointer conversion in mapped.go, which Go's compatibility promise covers.
+// Both share start.go, and the pointer conversions in mapped.go and cpu_timer.go, which Go's compatibility promise covers.
 package rawsys
