@@ -80,6 +80,9 @@ func testKeysStayHidden(t *testing.T, d *machine.Machine) {
 	shell(t, d, awayAndBack)
 	awaitMachine(t, d, "the path unit hides restored keys", func() bool { return readable() == "" })
 
+	// A run that is still going on would take /run/once, and be stopped by the restart.
+	shell(t, d, "systemctl start lvs-agent-hide-keys.service")
+
 	// The path unit does not watch while its service runs, so this restores the keys at the very end of a run.
 	shell(t, d, `mkdir /etc/systemd/system/lvs-agent-hide-keys.service.d
 		printf '[Service]\nExecStartPost=-/bin/sh -ec "rm /run/once; `+awayAndBack+`; touch /run/restored"\n' \

@@ -121,14 +121,15 @@ func newMigration(t *testing.T) *migration {
 	t.Helper()
 	network := lab.Start(t)
 	m := &migration{pair: bootPair(t, network, nil), tables: map[*machine.Machine]string{}}
+
+	// keepalived assumes that servers are up, so a check that began before them could still give them weight 0 after the wait below.
+	startMigrationServers(t, network)
 	for _, d := range m.running {
 		installFile(t, d, filepath.Join(migrationExample, d.Name(), "keepalived.conf"), "/etc/keepalived/keepalived.conf", 0o644)
 		installFile(t, d, filepath.Join(migrationExample, d.Name(), "notify.sh"), "/etc/keepalived/notify.sh", 0o755)
 		shell(t, d, "systemctl enable --now keepalived")
 	}
-	startMigrationServers(t, network)
 	for _, d := range m.running {
-		// keepalived began before there were real servers. With inhibit_on_failure, it lists them with weight 0 until they pass.
 		m.eventually(t, d.Name()+" has both servers of both services", func() bool {
 			m.tables[d] = sortedTable(t, d)
 			return strings.Count(m.tables[d], "-a ") == 4 && !strings.Contains(m.tables[d], "-w 0")
