@@ -70,6 +70,7 @@ func newProxyPair(t *testing.T, proxy string) *proxyPair {
 		shell(t, m, limitHAProxy+"\nsystemctl enable --now lvs-agent")
 	}
 	p.client = traffic.NewProbe(network.Host(t, "client", "192.0.2.1/24"), netip.AddrPortFrom(virtualAddress, 80), 40*time.Millisecond)
+	p.client.MaxInterval = 400 * time.Millisecond // on a slow VM, a fixed rate would make the checks of the proxy time out
 	g := newGuide(t, network.Host(t, "admin", "192.0.2.2/24"), "../../../../examples/proxy-pair", p.running...)
 	g.shell.Setenv("TF_VAR_unit", proxy+".service")
 	g.run(t, guideCommand{prompt: "$", line: copyCredentials(t)})
