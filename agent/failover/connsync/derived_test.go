@@ -31,7 +31,7 @@ func TestOnlyDerivedSyncStopsWaitingForAPeerThatKeepsLearning(t *testing.T) {
 
 // The partner's hellos arrive as soon as the joiner has opened that stream, but its own API may start listening much later.
 func TestJoinerKeepsLearningUntilItsPartnerReadsItsStream(t *testing.T) {
-	const unread = 15 * time.Second
+	const unread = 10 * time.Second
 
 	for name, c := range map[string]struct {
 		then   func(partner *host)
@@ -40,7 +40,7 @@ func TestJoinerKeepsLearningUntilItsPartnerReadsItsStream(t *testing.T) {
 	}{
 		"it reads at last": {func(h *host) { h.lan.locked(func() { h.dropsIn = false }) }, Discovery, true},
 		"it stops":         {func(h *host) { h.stop() }, Discovery + time.Second, false},
-		"it never reads":   {func(*host) {}, 20 * time.Second, false},
+		"it never reads":   {func(*host) {}, 6 * time.Second, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -61,4 +61,22 @@ func TestJoinerKeepsLearningUntilItsPartnerReadsItsStream(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestPeerThatDoesNotReadLeavesTheTurnToAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		active := serving(t, 1)
+		l := active.lan
+		deaf := l.start(t)
+		time.Sleep(time.Minute)
+
+		// The joiner hears the deaf director first.
+		l.locked(func() { deaf.dropsIn, active.dropsOut, l.derived = true, true, true })
+		joiner := l.start(t)
+		time.Sleep(2 * helloInterval)
+		l.locked(func() { active.dropsOut = false })
+
+		time.Sleep(requestAttempts*requestTimeout + helloInterval)
+		joiner.wantOpen(t, 1)
+	})
 }

@@ -20,9 +20,9 @@ const (
 	// A request is repeated after requestTimeout, up to requestAttempts times without progress.
 	requestTimeout  = 250 * time.Millisecond
 	requestAttempts = 20
-	// firstStreamAttempts replaces requestAttempts for the first transfer of derived sync. A partner gets the requests only once it has
+	// firstStreamWait is how long a new session of derived sync keeps asking its only peer. That peer gets the requests only once it has
 	// opened this director's stream, which takes a while after a slow boot. Giving up lets the director preempt without any connection.
-	firstStreamAttempts = int(30 * time.Second / requestTimeout)
+	firstStreamWait = 15 * time.Second
 	// missedHello is how long after a peer's hello the next one is overdue.
 	missedHello = 3 * helloInterval / 2
 	// retryInterval is the pause after a failed transfer.
@@ -214,7 +214,7 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 			return err
 		}
 
-		if attempts >= s.maxAttempts(from) {
+		if attempts >= requestAttempts && !s.awaitsFirstStream(from) {
 			return errors.New("it does not respond")
 		}
 		if hasBegun := first > 0; !hasBegun && s.noteUnanswered(from) {
@@ -225,15 +225,14 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 	return nil
 }
 
-// maxAttempts returns how many requests in a row a peer may leave unanswered.
-func (s *session) maxAttempts(id peerID) int {
+// awaitsFirstStream reports whether a peer may be about to read its requests. With several peers, another one gets the turn instead.
+func (s *session) awaitsFirstStream(id peerID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if p := s.peers[id]; s.isDerived() && !s.learned && p != nil && p.isAlive() {
-		return firstStreamAttempts
-	}
-	return requestAttempts
+	p := s.peers[id]
+	isOnlyPeer := p != nil && p.isAlive() && len(s.peers) == 1
+	return s.isDerived() && !s.learned && isOnlyPeer && s.now() < firstStreamWait
 }
 
 // fetched is what the kernel needs from the chunks of one request.

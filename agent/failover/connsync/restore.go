@@ -137,9 +137,9 @@ func (s *session) awaitRestored(ctx context.Context) {
 	}
 }
 
-// publishIfLocal tells the peers about a connection that this host forwards.
+// publishIfLocal tells the peers about an open connection that this host forwards.
 func (s *session) publishIfLocal(e conntable.Entry, r record) {
-	if e.Local {
+	if e.Local && r.isOpen() {
 		_ = s.network.Send(kernelMessages([]record{r}, s.syncID)[0]) // as if it was lost
 	}
 }
