@@ -37,11 +37,9 @@ func newBalancer(t *testing.T) balancer {
 			sysctl -qw net.ipv6.conf.eth0.accept_redirects=0 net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.tunnel4.rp_filter=0`, 21+i, tunnelVIP))
 	}
 
-	for _, address := range lab.Prefixes(t, []string{vip.String(), vip6.String() + "/64", tunnelVIP.String() + "/24"}) {
-		if err := b.D1.Host.AddAddress(address); err != nil {
-			t.Fatal(err)
-		}
-	}
+	// The director must not choose a VIP as the source of its checks.
+	mustRun(t, b.D1.Host, fmt.Sprintf(
+		"ip address add %s dev eth0; ip address add %s/24 dev eth0; ip address add %s/64 dev eth0 nodad preferred_lft 0", vip, tunnelVIP, vip6))
 	b.D1.MustStart(t)
 	put(t, b.D1, "/v1/ipvs-settings", `{"sysctls":{"ipv6_forward":true}}`)
 	return b
