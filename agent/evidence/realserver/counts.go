@@ -217,8 +217,11 @@ func (v *service) count(actual ipvs.Service, stats ipvs.ServiceStats) {
 	for address, s := range v.servers {
 		p, now := &s.pile, stats.Destinations[address].Connections
 		finished := max(excess(now.Inactive, p.counts.Inactive), excess(p.counts.Active, now.Active))
-		anyFinished = anyFinished || finished > 0
-		s.stall.noteFinished(finished)
+		if finished > 0 {
+			anyFinished = true
+			s.stall.noteFinished(finished)
+			s.hints.notePileEnd(p.size())
+		}
 
 		wasInService := p.weight > 0
 		if !wasInService {

@@ -17,8 +17,10 @@ const (
 	firstRetry, lastRetry = 100 * time.Millisecond, 1600 * time.Millisecond
 
 	// minPile is how many connections must begin without one ending to make a hint. A false hint doubles that for pileHalfLife.
+	// So many small piles in a row end that sooner, because the lasting connections that caused it are no longer arriving.
 	minPile      = 2
 	pileHalfLife = time.Minute
+	calmPiles    = 10
 )
 
 // cue is the kind of a hint.
@@ -40,6 +42,8 @@ type hints struct {
 	// doublings is how often minPile is doubled since doubledAt. That adapts to lasting connections, whose rising count is normal.
 	doublings int
 	doubledAt time.Time
+	// calm counts the piles in a row that have ended far below the limit.
+	calm int
 	// hasAppeared means that the server has begun to reply to pings, so a SYN that has never passed may do so now.
 	hasAppeared bool
 }
@@ -49,6 +53,16 @@ func (h *hints) pileLimit() uint32 { return minPile << h.currentDoublings() }
 
 func (h *hints) currentDoublings() int {
 	return max(0, h.doublings-int(time.Since(h.doubledAt)/pileHalfLife))
+}
+
+// notePileEnd takes in the size that a pile had when the server finished a connection.
+func (h *hints) notePileEnd(size uint32) {
+	if h.calm++; 4*size >= h.pileLimit() {
+		h.calm = 0
+	}
+	if h.calm >= calmPiles {
+		h.doublings, h.calm = max(0, h.doublings-1), 0
+	}
 }
 
 // hint starts an examination, unless that could prove nothing or would be too frequent. The caller must hold w.mu.

@@ -153,6 +153,20 @@ func TestFailedServerLosesItsClientsWithinHalfASecond(t *testing.T) {
 	}
 }
 
+func TestBurstOfLastingConnectionsDoesNotDelayALaterPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := busySite(t, "lasting", checked)
+		s.set(1, "")
+		s.set(2, "")
+		time.Sleep(15 * time.Second)
+
+		s.set(1, "closed")
+		if time.Sleep(500 * time.Millisecond); s.verdict(1).Paused == "" {
+			t.Error("the server is not paused")
+		}
+	})
+}
+
 func TestWorkingServerIsNeverPaused(t *testing.T) {
 	for name, tt := range map[string]struct {
 		before, first, second string
