@@ -48,13 +48,15 @@ func (t *traffic) hasClients() bool { return time.Since(t.packetAt) < clientsFor
 
 // pile has the connections that a server has begun since it last finished one.
 type pile struct {
-	// weight and counts are those of the last reading.
+	// weight, counts and totals are those of the last reading.
 	weight uint32
 	counts ipvs.Connections
-	// floor is the active count below the pile. since is when the pile began, or zero, and finishes that of the service then.
+	totals totals
+	// floor is the active count below the pile. since is when the pile began, or zero. finishes and before are the values then.
 	floor    uint32
 	since    time.Time
 	finishes int
+	before   totals
 }
 
 func (p *pile) size() uint32 { return p.counts.Active - p.floor }
@@ -233,8 +235,9 @@ func (v *service) count(actual ipvs.Service, stats ipvs.ServiceStats) {
 		case finished > 0, isFirst, isReweighted && wasInService:
 			p.restart()
 		case p.size() > 0 && p.since.IsZero():
-			p.since, p.finishes = v.traffic.readAt, v.traffic.finishes
+			p.since, p.finishes, p.before = v.traffic.readAt, v.traffic.finishes, p.totals
 		}
+		p.totals = totals{server: stats.Destinations[address].Traffic.Total, service: stats.Traffic.Total}
 	}
 
 	if anyFinished {

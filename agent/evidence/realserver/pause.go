@@ -39,6 +39,9 @@ type hints struct {
 	// passedAt is when an examination last found the server working.
 	passedAt   time.Time
 	mutedUntil time.Time
+	// pausedAt is when the last pause began, and lapsed its reason if it has ended without a probe.
+	pausedAt time.Time
+	lapsed   string
 	// doublings is how often minPile is doubled since doubledAt. That adapts to lasting connections, whose rising count is normal.
 	doublings int
 	doubledAt time.Time
@@ -67,6 +70,12 @@ func (h *hints) notePileEnd(size uint32) {
 
 // hint starts an examination, unless that could prove nothing or would be too frequent. The caller must hold w.mu.
 func (w *Watch) hint(ctx context.Context, s *server, why cue) {
+	if s.hints.lapsed != "" && (why == piledUp || why == refusal) {
+		s.pause(s.hints.lapsed)
+		w.examinations.Go(func() { w.publish(s.service) })
+		return
+	}
+
 	k, _, hasSYN := s.target.handshake()
 	isTrusted := hasSYN && s.trust[k] == passes
 	isKnown := s.hints.isExamined || s.isOut() || s.isSuspect() && why != failedRound
@@ -121,10 +130,23 @@ func (w *Watch) confirm(ctx context.Context, s *server, why cue) (isPaused bool)
 
 	s.suspect()
 	if t.mayPause && (r.outcomes[k] == refused || w.isAbsent(s, r)) {
-		s.paused = r.reasons[k]
+		s.pause(r.reasons[k])
 		w.retrySiblings(ctx, s)
 	}
 	return s.paused != ""
+}
+
+func (s *server) pause(reason string) {
+	s.paused, s.hints.pausedAt, s.hints.lapsed = reason, time.Now(), ""
+}
+
+// lapse ends a pause that no SYN may follow up on, once it has doubled the length of the failure. A few clients then show whether the
+// server has recovered, which a slow health check would notice much later.
+func (s *server) lapse() {
+	failedBefore := max(time.Second, s.hints.pausedAt.Sub(s.failingSince))
+	if s.paused != "" && !s.maySendSYN() && time.Since(s.hints.pausedAt) >= failedBefore {
+		s.paused, s.hints.lapsed = "", s.paused
+	}
 }
 
 func (s *server) hintTimeout() time.Duration {
@@ -182,7 +204,7 @@ func (w *Watch) isAbsent(s *server, r round) bool {
 	return true
 }
 
-// dismiss ends a false hint. The next one has to wait, so that a working server gets no more SYNs than checks.
+// dismiss ends a false hint. After two of them the next has to wait, so that a working server gets no more SYNs than checks.
 func (s *server) dismiss(why cue) {
 	s.notePass()
 
@@ -190,7 +212,7 @@ func (s *server) dismiss(why cue) {
 	if s.target.probes.Unchecked {
 		mute = idleInterval
 	}
-	s.hints.mutedUntil = time.Now().Add(mute)
+	s.hints.mutedUntil = time.Now().Add(max(0, mute-time.Since(s.hints.mutedUntil)))
 
 	if why == piledUp {
 		s.hints.doublings, s.hints.doubledAt = s.hints.currentDoublings()+1, time.Now()

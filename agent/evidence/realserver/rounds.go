@@ -54,6 +54,8 @@ func (w *Watch) duePlans() (plans []*plan) {
 				s.recover()
 				continue
 			}
+
+			s.lapse()
 			if p, isDue := s.plan(check, w.isStuck(s)); isDue {
 				plans = append(plans, p)
 			}

@@ -35,8 +35,8 @@ const (
 //
 //	in service → paused      After a hint, a SYN on the clients' path is refused, or neither it nor a ping gets a response.
 //	in service → stalled     Connections pile up, while the other servers finish theirs.
-//	paused     → in service  The SYN passes, or only a firewall can be dropping it, or the health check has removed the server.
-//	stalled    → in service  The pile is gone, the other servers have caught up, or a minute has passed.
+//	paused     → in service  The SYN passes, or a firewall may drop it or ban the director, or the health check has removed the server.
+//	stalled    → in service  The pile is gone or has had responses, the other servers have caught up, or a minute has passed.
 //	any        → out         A probe fails in three rounds, and the health check, if any, does not see that failure.
 //	out        → in service  That probe passes, or may be filtered and has failed for retryAfter.
 //	out        → gone        Its host has ignored ARP for 25 s. So may that of a server that fails its health check.
@@ -230,7 +230,7 @@ func (s *server) suspect() {
 
 // recover ends a pause, and forgets the failures so far.
 func (s *server) recover() {
-	s.paused, s.failingSince, s.failures, s.served = "", time.Time{}, 0, 0
+	s.paused, s.hints.lapsed, s.failingSince, s.failures, s.served = "", "", time.Time{}, 0, 0
 }
 
 func (s *server) takeOut(by kind, reason string, fault spec.ServerFault) {

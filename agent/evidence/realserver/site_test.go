@@ -49,6 +49,7 @@ type site struct {
 //   - "noping" ignores echo requests, "novipping" those for the VIP, and "nosyn" the director's SYNs.
 //   - "ufw" ignores the sixth SYN within 30 s, and "far" is 150 ms away.
 //   - "stalled" accepts connections but never responds, "slow" takes a second, and "lasting" keeps its connections open.
+//   - "curt" closes each connection at once, without serving it.
 //   - "serving" completes handshakes without a rate of clients, and "stuck" has such clients that get no response.
 //   - "failing" fails its health check, and "healthy" passes it regardless.
 type backend struct {
@@ -60,6 +61,8 @@ type backend struct {
 	// open has when each connection ends, and credit is for the scheduler.
 	open           []time.Time
 	closed, credit int
+	// packets counts those of its clients.
+	packets int
 	// clients, syns and pings count what it has got. synTimes is for ufw.
 	clients, syns, pings int
 	synTimes             []time.Time
@@ -209,9 +212,17 @@ func (s *site) sendClient() {
 	}
 
 	to.credit, to.clients = to.credit-total, to.clients+1
+	// A client sends a SYN, an ACK and its request, then acknowledges the response, and ends with a FIN.
+	switch to.packets += 3; {
+	case to.is("lasting"):
+		to.packets++
+	case !to.is("stalled"):
+		to.packets += 2
+	}
+
 	lasts, isRefusedHere := 5*time.Millisecond, to.is("closed") && s.service().ForwardingMethod == spec.NAT
 	switch {
-	case isRefusedHere:
+	case isRefusedHere, to.is("curt"):
 		s.lost++
 	case to.is("dead", "off", "closed", "novip"):
 		s.lost, lasts = s.lost+1, time.Minute
@@ -245,8 +256,12 @@ func (s *site) ReadServices(_ context.Context, keys ...ipvs.ServiceKey) (ipvs.Ta
 		b.closed += before - len(b.open)
 
 		service.Destinations[b.address] = ipvs.Destination{Weight: uint32(s.weightOf(b))}
-		stats.Destinations[b.address] = ipvs.DestinationStats{Connections: ipvs.Connections{Active: uint32(len(b.open)), Inactive: uint32(b.closed)}}
-		stats.Traffic.Total.IncomingPackets += uint64(b.clients)
+		stats.Destinations[b.address] = ipvs.DestinationStats{
+			Connections: ipvs.Connections{Active: uint32(len(b.open)), Inactive: uint32(b.closed)},
+			Traffic:     ipvs.Traffic{Total: ipvs.Counts{Connections: uint64(b.clients), IncomingPackets: uint64(b.packets)}},
+		}
+		stats.Traffic.Total.Connections += uint64(b.clients)
+		stats.Traffic.Total.IncomingPackets += uint64(b.packets)
 	}
 	return ipvs.Table{keys[0]: service}, ipvs.Stats{keys[0]: stats}, nil
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 )
 
 // A server on a locked database or a hung disk still accepts connections, so no SYN shows its failure. wlc would avoid it for its open
@@ -18,6 +20,13 @@ const (
 	siblingFinishes = 2
 	// maxStall bounds a stall, because the kernel also counts the connections of clients that have disappeared.
 	maxStall = time.Minute
+
+	// The kernel's packet totals lag by up to totalsLag. A client that waits has sent at least two packets fewer than one that is done:
+	// the acknowledgment of the response, and its FIN. One that has a response and stays lacks only the FIN.
+	totalsLag      = 2200 * time.Millisecond
+	missingPackets = 1.25
+	// respondsFor is how long a server cannot stall after its clients' packets have shown that it responds.
+	respondsFor = 5 * time.Minute
 )
 
 // stall is the state of a stalled server. It has a reason until the server is resumed.
@@ -29,6 +38,30 @@ type stall struct {
 	// repeatsUntil is how long a resumed server is suspected, unless it finishes more connections than were left of its pile.
 	repeatsUntil time.Time
 	left         uint32
+
+	// reviewAt is when the totals include the whole pile, or zero. before has them without it.
+	reviewAt      time.Time
+	before        totals
+	respondsUntil time.Time
+}
+
+// totals are the kernel's counters of a server and of its service.
+type totals struct{ server, service ipvs.Counts }
+
+// showResponses reports whether the clients of a pile have sent about as much as those of the other servers, which may then be
+// finishing theirs only because they fail at once.
+func (now totals) showResponses(before totals, pileSize uint32) bool {
+	growth := func(is, was ipvs.Counts) (connections, packets float64) {
+		return float64(is.Connections) - float64(was.Connections), float64(is.IncomingPackets) - float64(was.IncomingPackets)
+	}
+	connections, packets := growth(now.server, before.server)
+	allConnections, allPackets := growth(now.service, before.service)
+	if connections <= 0 || allConnections <= connections {
+		return false
+	}
+
+	usual := (allPackets - packets) / (allConnections - connections)
+	return connections*usual-packets < missingPackets*float64(pileSize)
 }
 
 func (s *stall) noteFinished(n uint32) {
@@ -61,12 +94,14 @@ func (v *service) reviewStalls() (changed bool) {
 		}
 
 		switch {
+		case s.stall.reason != "" && s.provesToRespond():
+			s.stall, changed = stall{respondsUntil: time.Now().Add(respondsFor)}, true
 		case s.stall.reason != "" && s.hasCaughtUp(share):
 			s.resumeFromStall()
 			changed = true
 		case s.stall.reason == "" && s.hasStalled(share):
-			reason := fmt.Sprintf("it has finished none of its last %d connections, while the other servers finish theirs", s.pile.size())
-			s.stall, changed = stall{reason: reason, floor: s.pile.floor, size: s.pile.size(), since: s.pile.since}, true
+			s.beginStall()
+			changed = true
 		}
 	}
 	return changed
@@ -74,7 +109,7 @@ func (v *service) reviewStalls() (changed bool) {
 
 func (s *server) hasStalled(share float64) bool {
 	p := &s.pile
-	if !s.target.mayPause || p.weight == 0 || p.since.IsZero() {
+	if !s.target.mayPause || p.weight == 0 || p.since.IsZero() || time.Now().Before(s.stall.respondsUntil) {
 		return false
 	}
 
@@ -90,6 +125,28 @@ func (s *server) hasStalled(share float64) bool {
 	othersFinish := s.service.traffic.finishes-p.finishes >= siblingFinishes
 
 	return isLarge && isAhead && othersFinish && time.Since(p.since) >= wait
+}
+
+func (s *server) beginStall() {
+	p, isRepeat := &s.pile, time.Now().Before(s.stall.repeatsUntil)
+	reason := fmt.Sprintf("it has finished none of its last %d connections, while the other servers finish theirs", p.size())
+	s.stall = stall{reason: reason, floor: p.floor, size: p.size(), since: p.since, before: p.before}
+
+	// The totals of a repeat would include the packets with which the previous clients have given up.
+	if !isRepeat {
+		s.stall.reviewAt = time.Now().Add(totalsLag)
+	}
+}
+
+// provesToRespond reviews a stall once. Later on, waiting clients would add keepalives.
+func (s *server) provesToRespond() bool {
+	if s.stall.reviewAt.IsZero() || time.Now().Before(s.stall.reviewAt) {
+		return false
+	}
+
+	s.stall.reviewAt = time.Time{}
+	waiting := excess(s.pile.counts.Active, s.stall.floor)
+	return waiting >= s.stall.size && s.pile.totals.showResponses(s.stall.before, s.stall.size)
 }
 
 func (s *server) hasCaughtUp(share float64) bool {

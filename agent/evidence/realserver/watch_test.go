@@ -139,6 +139,9 @@ func TestFailedServerLosesItsClientsWithinHalfASecond(t *testing.T) {
 					if s.verdict(1).Paused == "" {
 						t.Fatal("the server is not paused")
 					}
+					if isFollowedUpByClients := name == "a slow check" && failure == "closed"; isFollowedUpByClients {
+						return
+					}
 					if time.Sleep(time.Minute); s.lostClients() != lost {
 						t.Errorf("%d more clients have failed since the pause", s.lostClients()-lost)
 					}
@@ -365,6 +368,41 @@ func TestStalledServerGetsFewClients(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestServerWithLastingConnectionsKeepsItsShareBesideOneThatFailsAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, 2, checked)
+		s.set(1, "lasting")
+		s.set(2, "curt")
+		s.rate = 4
+		s.start(t)
+
+		if time.Sleep(time.Minute); s.lostClients() > 126 {
+			t.Errorf("%d of 240 clients have failed", s.lostClients())
+		}
+	})
+}
+
+// Beside a slow check, a refusal is the last SYN for 30 s.
+func TestClientsFollowUpOnAPauseBesideASlowCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := busySite(t, "", `"health_check":{"interval":"30s","tcp":{}}`)
+		s.set(1, "closed")
+		if time.Sleep(time.Second); s.verdict(1).Paused == "" {
+			t.Fatal("the server is not paused")
+		}
+
+		s.set(1, "")
+		if time.Sleep(3 * time.Second); s.watchFor(time.Minute) {
+			t.Error("the server has recovered, but was paused")
+		}
+
+		s.set(1, "closed")
+		if time.Sleep(time.Minute); s.lostClients() > 30 {
+			t.Errorf("%d of 3,000 clients have failed", s.lostClients())
+		}
+	})
 }
 
 func TestSlowCanaryKeepsItsShare(t *testing.T) {

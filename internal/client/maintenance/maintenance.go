@@ -68,7 +68,7 @@ func othersInService(group spec.RealServerGroup, status spec.RealServerGroupStat
 		}
 
 		parsed, _ := netip.ParseAddrPort(address) // the agent has formatted it
-		available := server.Healthy && server.Drain == nil
+		available := server.Healthy && server.Drain == nil && server.Paused == ""
 		idleBackup := server.Backup && server.Weight == 0
 		hasWeight := weight > 0 && !idleBackup
 		if !leaves(parsed) && available && hasWeight {

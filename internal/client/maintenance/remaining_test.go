@@ -15,6 +15,7 @@ func TestMinRemainingCountsListedAndDiscoveredServers(t *testing.T) {
 		"192.0.2.22:80": {Healthy: true, Weight: 1},
 		"192.0.2.23:80": {Healthy: false},
 		"192.0.2.24:80": {Healthy: true, Backup: true},
+		"192.0.2.26:80": {Healthy: true, Paused: "connection refused"},
 		"192.0.2.25:80": {Healthy: true, Drain: &spec.DrainState{Kind: spec.DrainMaintenance}},
 	}
 
