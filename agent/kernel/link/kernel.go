@@ -359,6 +359,8 @@ func (d kernelDevice) removeFrom(index int, iface string, addresses []netip.Pref
 		requests[i] = addressRequest(unix.RTM_DELADDR, 0, index, addrOf(p))
 	}
 
+	d.forgetNeighbors(index, addresses)
+
 	var outcomes []error
 	if hasSubnet(addresses) {
 		outcomes = d.removeKeepingOthers(index, requests)
