@@ -87,8 +87,10 @@ func serverEdits(all scope) {
 	pool.add(Request, "remove-all-servers", with(`/real_server=`), untracked, family("requests"))
 }
 
-// untracked restricts an edit that stops the service to instances that keep their VIP without it.
-var untracked = when(func(c Config) bool { return !c.has(instance + ".track_virtual_servers") })
+// untracked restricts an edit that stops the service to VIPs that stay on the network without it.
+var untracked = when(func(c Config) bool {
+	return !c.has(instance+".track_virtual_servers") && c.get(anycast+".on_failure") != "withdraw"
+})
 
 func settingsEdits(all scope) {
 	s := all.in(settings, family("settings"))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,7 +40,8 @@ func runModel(t *testing.T, want int, arguments ...string) string {
 	status, err := run(t.Context(), &output, arguments)
 	t.Log(output.String())
 	if err != nil || status != want {
-		t.Fatalf("exit status %d, want %d; error: %v", status, want, err)
+		violation := regexp.MustCompile(`FAIL .*\n.*`).FindString(output.String())
+		t.Fatalf("exit status %d, want %d; error: %v\n%s", status, want, err, violation)
 	}
 	return output.String()
 }
