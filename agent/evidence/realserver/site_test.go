@@ -37,9 +37,11 @@ type site struct {
 	isBackup, isCutOff, partnerReaches bool
 	// rate is the number of new clients a second, and lost counts those that have failed.
 	rate, lost int
-	reads      int
-	refusals   func(netip.AddrPort)
-	ports      uint16
+	// patience is how long a client waits for a response.
+	patience time.Duration
+	reads    int
+	refusals func(netip.AddrPort)
+	ports    uint16
 }
 
 // backend is a real server, whose behavior is a set of words:
@@ -48,7 +50,7 @@ type site struct {
 //   - "novip" ignores the VIP, "onlyvip" refuses its own address, and "wildcard" responds to a query from its own address.
 //   - "noping" ignores echo requests, "novipping" those for the VIP, and "nosyn" the director's SYNs.
 //   - "ufw" ignores the sixth SYN within 30 s, and "far" is 150 ms away.
-//   - "stalled" accepts connections but never responds, "slow" takes a second, and "lasting" keeps its connections open.
+//   - "stalled" accepts connections but never responds, "slow" takes a second, "slower" 3 s, and "lasting" keeps them open.
 //   - "curt" closes each connection at once, without serving it.
 //   - "serving" completes handshakes without a rate of clients, and "stuck" has such clients that get no response.
 //   - "failing" fails its health check, and "healthy" passes it regardless.
@@ -58,14 +60,20 @@ type backend struct {
 	// failingSince is when its health check began to fail, or zero.
 	failingSince time.Time
 
-	// open has when each connection ends, and credit is for the scheduler.
-	open           []time.Time
+	// credit is for the scheduler.
+	open           []openConnection
 	closed, credit int
 	// packets counts those of its clients.
 	packets int
 	// clients, syns and pings count what it has got. synTimes is for ufw.
 	clients, syns, pings int
 	synTimes             []time.Time
+}
+
+// openConnection has when a connection ends, and how many packets its client sends then.
+type openConnection struct {
+	end     time.Time
+	packets int
 }
 
 func (b *backend) is(words ...string) bool {
@@ -85,6 +93,7 @@ func newSite(t *testing.T, servers int, options ...string) *site {
 
 	s := &site{ledger: store.LedgerOf[Record](store.InMemory(), "liveness"), backends: map[netip.Addr]*backend{}, stop: func() {}}
 	s.desired = st.With(spec.Desired{}, spec.Change{Kind: spec.KindVirtualServer, Key: "web", Value: service})
+	s.patience = 10 * time.Second
 	s.desired.RealServers = spec.Servers[spec.RealServer]{}
 	for i := 1; i <= servers; i++ {
 		s.backends[addressOf(i).Addr()] = &backend{address: addressOf(i)}
@@ -145,7 +154,7 @@ func (s *site) set(n int, words string) {
 		wasStalled := b.is("stalled")
 		b.words = words
 		if wasStalled && !b.is("stalled") {
-			b.closed, b.open = b.closed+len(b.open), nil
+			b.closed, b.packets, b.open = b.closed+len(b.open), b.packets+2*len(b.open), nil
 		}
 
 		switch fails := b.is("dead", "off", "closed", "failing") && !b.is("healthy"); {
@@ -179,9 +188,6 @@ func (s *site) isUnhealthy(b *backend) bool {
 	return check != nil && !b.failingSince.IsZero() && time.Since(b.failingSince) >= 3*check.Interval.Std()
 }
 
-// clientTimeout is how long a client waits for a response.
-const clientTimeout = 10 * time.Second
-
 func (s *site) sendClients(ctx context.Context) {
 	for {
 		rate := locked(s, func() int { return s.rate })
@@ -213,12 +219,8 @@ func (s *site) sendClient() {
 
 	to.credit, to.clients = to.credit-total, to.clients+1
 	// A client sends a SYN, an ACK and its request, then acknowledges the response, and ends with a FIN.
-	switch to.packets += 3; {
-	case to.is("lasting"):
-		to.packets++
-	case !to.is("stalled"):
-		to.packets += 2
-	}
+	to.packets += 3
+	lastPackets := 2
 
 	lasts, isRefusedHere := 5*time.Millisecond, to.is("closed") && s.service().ForwardingMethod == spec.NAT
 	switch {
@@ -227,13 +229,15 @@ func (s *site) sendClient() {
 	case to.is("dead", "off", "closed", "novip"):
 		s.lost, lasts = s.lost+1, time.Minute
 	case to.is("stalled"):
-		s.lost, lasts = s.lost+1, clientTimeout
+		s.lost, lasts, lastPackets = s.lost+1, s.patience, 1
 	case to.is("slow"):
 		lasts = time.Second
+	case to.is("slower"):
+		lasts = 3 * time.Second
 	case to.is("lasting"):
-		lasts = time.Hour
+		to.packets, lasts, lastPackets = to.packets+1, time.Hour, 1
 	}
-	to.open = append(to.open, time.Now().Add(lasts))
+	to.open = append(to.open, openConnection{time.Now().Add(lasts), lastPackets})
 	report := s.refusals
 	s.mu.Unlock()
 
@@ -251,9 +255,13 @@ func (s *site) ReadServices(_ context.Context, keys ...ipvs.ServiceKey) (ipvs.Ta
 	stats := ipvs.ServiceStats{Destinations: map[netip.AddrPort]ipvs.DestinationStats{}}
 	stats.Traffic.PerSecond.Connections = uint64(s.rate)
 	for _, b := range s.backends {
-		before := len(b.open)
-		b.open = slices.DeleteFunc(b.open, func(end time.Time) bool { return !end.After(time.Now()) })
-		b.closed += before - len(b.open)
+		b.open = slices.DeleteFunc(b.open, func(c openConnection) bool {
+			hasEnded := !c.end.After(time.Now())
+			if hasEnded {
+				b.closed, b.packets = b.closed+1, b.packets+c.packets
+			}
+			return hasEnded
+		})
 
 		service.Destinations[b.address] = ipvs.Destination{Weight: uint32(s.weightOf(b))}
 		stats.Destinations[b.address] = ipvs.DestinationStats{

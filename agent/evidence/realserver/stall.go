@@ -22,11 +22,14 @@ const (
 	maxStall = time.Minute
 
 	// The kernel's packet totals lag by up to totalsLag. A client that waits has sent at least two packets fewer than one that is done:
-	// the acknowledgment of the response, and its FIN. One that has a response and stays lacks only the FIN.
-	totalsLag      = 2200 * time.Millisecond
-	missingPackets = 1.25
+	// the acknowledgment of the response, and its FIN. One that has a response and stays lacks only the FIN, and one that has given up
+	// lacks only the acknowledgment.
+	totalsLag                       = 2200 * time.Millisecond
+	missingIfOpen, missingIfDrained = 1.25, 0.5
 	// respondsFor is how long a server cannot stall after its clients' packets have shown that it responds.
 	respondsFor = 5 * time.Minute
+	// maxSlow is the longest wait whose end is reviewed. Clients that wait longer add keepalives.
+	maxSlow = 10 * time.Second
 )
 
 // stall is the state of a stalled server. It has a reason until the server is resumed.
@@ -39,10 +42,11 @@ type stall struct {
 	repeatsUntil time.Time
 	left         uint32
 
-	// reviewAt is when the totals include the whole pile, or zero. before has them without it.
-	reviewAt      time.Time
-	before        totals
-	respondsUntil time.Time
+	// countedAt is when the totals include the whole pile, and before has them without it. drainedAt is when the pile ended, or zero.
+	countedAt, drainedAt time.Time
+	before               totals
+	needsReview          bool
+	respondsUntil        time.Time
 }
 
 // totals are the kernel's counters of a server and of its service.
@@ -50,7 +54,7 @@ type totals struct{ server, service ipvs.Counts }
 
 // showResponses reports whether the clients of a pile have sent about as much as those of the other servers, which may then be
 // finishing theirs only because they fail at once.
-func (now totals) showResponses(before totals, pileSize uint32) bool {
+func (now totals) showResponses(before totals, missing float64) bool {
 	growth := func(is, was ipvs.Counts) (connections, packets float64) {
 		return float64(is.Connections) - float64(was.Connections), float64(is.IncomingPackets) - float64(was.IncomingPackets)
 	}
@@ -61,7 +65,7 @@ func (now totals) showResponses(before totals, pileSize uint32) bool {
 	}
 
 	usual := (allPackets - packets) / (allConnections - connections)
-	return connections*usual-packets < missingPackets*float64(pileSize)
+	return connections*usual-packets < missing
 }
 
 func (s *stall) noteFinished(n uint32) {
@@ -97,8 +101,7 @@ func (v *service) reviewStalls() (changed bool) {
 		case s.stall.reason != "" && s.provesToRespond():
 			s.stall, changed = stall{respondsUntil: time.Now().Add(respondsFor)}, true
 		case s.stall.reason != "" && s.hasCaughtUp(share):
-			s.resumeFromStall()
-			changed = true
+			changed = s.endStall() || changed
 		case s.stall.reason == "" && s.hasStalled(share):
 			s.beginStall()
 			changed = true
@@ -130,33 +133,56 @@ func (s *server) hasStalled(share float64) bool {
 func (s *server) beginStall() {
 	p, isRepeat := &s.pile, time.Now().Before(s.stall.repeatsUntil)
 	reason := fmt.Sprintf("it has finished none of its last %d connections, while the other servers finish theirs", p.size())
-	s.stall = stall{reason: reason, floor: p.floor, size: p.size(), since: p.since, before: p.before}
+	s.stall = stall{reason: reason, floor: p.floor, size: p.size(), since: p.since, before: p.before, countedAt: time.Now().Add(totalsLag)}
 
-	// The totals of a repeat would include the packets with which the previous clients have given up.
-	if !isRepeat {
-		s.stall.reviewAt = time.Now().Add(totalsLag)
-	}
+	// The totals of a repeat may include the packets with which the previous clients have given up.
+	s.stall.needsReview = !isRepeat
 }
 
 // provesToRespond reviews a stall once. Later on, waiting clients would add keepalives.
 func (s *server) provesToRespond() bool {
-	if s.stall.reviewAt.IsZero() || time.Now().Before(s.stall.reviewAt) {
+	if !s.stall.needsReview || time.Now().Before(s.stall.countedAt) {
 		return false
 	}
 
-	s.stall.reviewAt = time.Time{}
+	s.stall.needsReview = false
 	waiting := excess(s.pile.counts.Active, s.stall.floor)
-	return waiting >= s.stall.size && s.pile.totals.showResponses(s.stall.before, s.stall.size)
+	return waiting >= s.stall.size && s.pile.totals.showResponses(s.stall.before, missingIfOpen*float64(s.stall.size))
 }
 
 func (s *server) hasCaughtUp(share float64) bool {
-	open := s.pile.counts.Active
-	return open <= s.stall.floor || float64(open) <= share || time.Since(s.stall.since) >= maxStall || !s.target.mayPause
+	open, wasDrained := s.pile.counts.Active, !s.stall.drainedAt.IsZero()
+	return wasDrained || open <= s.stall.floor || float64(open) <= share || time.Since(s.stall.since) >= maxStall || !s.target.mayPause
+}
+
+// endStall resumes a server that has caught up, unless the totals may yet show that it is only slow. Such a server gets the time to
+// finish its next connection, and from then on finishes them as often as they begin.
+func (s *server) endStall() (isResumed bool) {
+	st := &s.stall
+	if st.drainedAt.IsZero() {
+		st.drainedAt = time.Now()
+	}
+
+	waited := st.drainedAt.Sub(st.since)
+	isDrained := excess(s.pile.counts.Active, st.floor) <= st.size/2
+	mayBeSlow := isDrained && waited >= stallTime && waited <= maxSlow && s.target.mayPause
+	hasResponded := !time.Now().Before(st.countedAt) && s.pile.totals.showResponses(st.before, missingIfDrained*float64(st.size))
+
+	switch {
+	case mayBeSlow && hasResponded:
+		s.stall = stall{respondsUntil: time.Now().Add(waited + time.Second)}
+		s.pile.restart()
+	case mayBeSlow && time.Since(st.drainedAt) < totalsLag:
+		return false
+	default:
+		s.resumeFromStall()
+	}
+	return true
 }
 
 // resumeFromStall suspects the server again only if its connections have really waited.
 func (s *server) resumeFromStall() {
-	hasWaited := time.Since(s.stall.since) >= stallTime
+	hasWaited := s.stall.drainedAt.Sub(s.stall.since) >= stallTime
 
 	s.stall = stall{left: min(s.pile.counts.Active, s.stall.size)}
 	if hasWaited {

@@ -370,18 +370,33 @@ func TestStalledServerGetsFewClients(t *testing.T) {
 	}
 }
 
-func TestServerWithLastingConnectionsKeepsItsShareBesideOneThatFailsAtOnce(t *testing.T) {
+func TestClientsThatGiveUpDoNotMakeAStalledServerLookSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, 2, checked)
-		s.set(1, "lasting")
-		s.set(2, "curt")
-		s.rate = 4
+		s.set(1, "stalled")
+		s.rate, s.patience = 4, 3*time.Second
 		s.start(t)
 
-		if time.Sleep(time.Minute); s.lostClients() > 126 {
+		if time.Sleep(time.Minute); s.lostClients() > 30 {
 			t.Errorf("%d of 240 clients have failed", s.lostClients())
 		}
 	})
+}
+
+func TestWorkingServerKeepsItsShareBesideOneThatFailsAtOnce(t *testing.T) {
+	for _, words := range []string{"lasting", "slower"} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, 2, checked)
+			s.set(1, words)
+			s.set(2, "curt")
+			s.rate = 4
+			s.start(t)
+
+			if time.Sleep(time.Minute); s.lostClients() > 126 {
+				t.Errorf("beside a server that is %s, %d of 240 clients have failed", words, s.lostClients())
+			}
+		})
+	}
 }
 
 // Beside a slow check, a refusal is the last SYN for 30 s.
