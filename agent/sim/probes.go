@@ -157,7 +157,7 @@ func (h vipProber) Query(ctx context.Context, server netip.Addr, v spec.VIPPath,
 }
 
 // WatchRefusals reports none, because the simulation has no packets.
-func (vipProber) WatchRefusals(context.Context, netip.Addr, func(netip.AddrPort)) {}
+func (vipProber) WatchRefusals(context.Context, netip.Addr, func(netip.AddrPort, netip.Addr)) {}
 
 // Probe treats a server's own address like a VIP that it has.
 func (h vipProber) Probe(ctx context.Context, server netip.Addr, v spec.VIPPath) error {

@@ -133,7 +133,7 @@ type Host struct {
 type ServerProber interface {
 	probe.VIPProber
 	Query(ctx context.Context, server netip.Addr, path spec.VIPPath, payload []byte) spec.Handshakes
-	WatchRefusals(ctx context.Context, family netip.Addr, report func(from netip.AddrPort))
+	WatchRefusals(ctx context.Context, family netip.Addr, report func(from netip.AddrPort, to netip.Addr))
 }
 
 // Network inspects the host's addresses, routes and neighbors.

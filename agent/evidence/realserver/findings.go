@@ -50,6 +50,10 @@ func (w *Watch) sampleRound(ctx context.Context) {
 	observed, isKnown := current.since(w.previous, held, c.IsSloppy())
 	w.previous = current
 
+	w.mu.Lock()
+	w.directors = directors
+	w.mu.Unlock()
+
 	if isKnown {
 		var probes errgroup.Group
 		probes.SetLimit(maxConcurrent)

@@ -42,6 +42,8 @@ type hints struct {
 	// pausedAt is when the last pause began, and lapsed its reason if it has ended without a probe.
 	pausedAt time.Time
 	lapsed   string
+	// refusedClientAt is when a nat server last refused a client.
+	refusedClientAt time.Time
 	// doublings is how often minPile is doubled since doubledAt. That adapts to lasting connections, whose rising count is normal.
 	doublings int
 	doubledAt time.Time
@@ -145,6 +147,17 @@ func (s *server) pause(reason string) {
 func (s *server) lapse() {
 	failedBefore := max(time.Second, s.hints.pausedAt.Sub(s.failingSince))
 	if s.paused != "" && !s.maySendSYN() && time.Since(s.hints.pausedAt) >= failedBefore {
+		s.paused, s.hints.lapsed = "", s.paused
+	}
+}
+
+// lapseUnlessClientsFail ends a pause for a refusal that no client has got. A firewall may reject only the director, and a server
+// without clients could not show that before it is taken out.
+func (s *server) lapseUnlessClientsFail(table sample) {
+	mayBeUnlisted := table.isPartial() && s.pile.counts.Active >= minPile
+	clientsFail := time.Since(s.hints.refusedClientAt) < idleInterval || table.hasFailedClient(s.target.address) || mayBeUnlisted
+
+	if s.paused != "" && s.service.traffic.hasClients() && !clientsFail {
 		s.paused, s.hints.lapsed = "", s.paused
 	}
 }

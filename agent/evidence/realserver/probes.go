@@ -23,8 +23,8 @@ type Network interface {
 	Server(context.Context, probe.ServerCheck) error
 	// Query sends a datagram to the VIP on a server, until anything responds or the context is done.
 	Query(ctx context.Context, server netip.Addr, path spec.VIPPath, payload []byte) spec.Handshakes
-	// WatchRefusals reports the hosts of an address's family that refuse a connection through this director, until the context is done.
-	WatchRefusals(ctx context.Context, family netip.Addr, report func(from netip.AddrPort))
+	// WatchRefusals reports the refusals in an address's family that reach this director or pass through it, until the context is done.
+	WatchRefusals(ctx context.Context, family netip.Addr, report func(from netip.AddrPort, to netip.Addr))
 
 	// LinkOf returns the interface on whose network a host is, or "" if it is behind a router or is this host.
 	LinkOf(host netip.Addr) string

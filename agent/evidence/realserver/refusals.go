@@ -3,6 +3,7 @@ package realserver
 import (
 	"context"
 	"net/netip"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -36,7 +37,7 @@ func (r *refusalWatch) follow(ctx context.Context, w *Watch, busy reading) {
 		}
 		r.stops[family] = stop
 		w.examinations.Go(func() {
-			w.config.Network.WatchRefusals(listening, family, func(from netip.AddrPort) { w.refused(ctx, from) })
+			w.config.Network.WatchRefusals(listening, family, func(from netip.AddrPort, to netip.Addr) { w.refused(ctx, from, to) })
 		})
 	}
 }
@@ -65,14 +66,22 @@ func (w *Watch) natFamilies(busy reading) map[netip.Addr]bool {
 	return families
 }
 
-func (w *Watch) refused(ctx context.Context, from netip.AddrPort) {
+func (w *Watch) refused(ctx context.Context, from netip.AddrPort, to netip.Addr) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	for _, v := range w.services {
 		for _, address := range []netip.AddrPort{from, netip.AddrPortFrom(from.Addr(), 0)} {
-			if s := v.servers[address]; s != nil && s.pile.weight > 0 && v.spec.Protocol == spec.TCP {
+			s := v.servers[address]
+			if s == nil || s.pile.weight == 0 || v.spec.Protocol != spec.TCP {
+				continue
+			}
+
+			if isClient := !w.directors[to] || v.spec.SourceNAT != nil; isClient {
+				s.hints.refusedClientAt = time.Now()
 				w.hint(ctx, s, refusal)
+			} else {
+				w.hint(ctx, s, failedCheck)
 			}
 		}
 	}

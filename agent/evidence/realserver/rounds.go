@@ -137,7 +137,12 @@ func (w *Watch) recordRound(ctx context.Context, s *server, r round, hasServed f
 	s.record(r, witnesses{served: s.failures > 0 && hasServed(s.key()), stuck: w.isStuck(s), check: check})
 
 	s.hints.hasAppeared = s.history.pingPassed && !pingPassed && !r.knocked()
-	if s.isSuspect() && !wasSuspect && s.target.mayPause {
+	k, _, _ := s.target.handshake()
+	switch {
+	case !s.isSuspect():
+	case !wasSuspect && s.target.mayPause:
 		w.hint(ctx, s, failedRound)
+	case wasSuspect && r.outcomes[k] == refused && check.Reason == "":
+		s.lapseUnlessClientsFail(w.handshakes.previous)
 	}
 }

@@ -62,13 +62,26 @@ func readSample(table iter.Seq[conntable.Entry], directors map[netip.Addr]bool, 
 	return s
 }
 
+func (s sample) isPartial() bool { return len(s.listed) >= sampleSize }
+
+// hasFailedClient reports whether a connection to a real server is half open or reset. One without a port has connections to any.
+func (s sample) hasFailedClient(server netip.AddrPort) bool {
+	for c, e := range s.entries {
+		isItsOwn := c.server == server || server.Port() == 0 && c.server.Addr() == server.Addr()
+		if isItsOwn && (e.progress == halfOpen || e.progress == reset) {
+			return true
+		}
+	}
+	return false
+}
+
 // coveredBy returns the entries in the part of the table that an earlier sample has read too. As entries expire, a sample of a large
 // table reaches further, and the old connections that it finds there would look new.
 //
 // No such part is known if the kernel has reordered the table, as Linux 7.2 does when it resizes it. About every second shared
 // entry is then out of order. Otherwise only a reused client port moves one.
 func (s sample) coveredBy(previous sample) (_ []connection, isKnown bool) {
-	if len(previous.listed) < sampleSize {
+	if !previous.isPartial() {
 		return s.listed, previous.entries != nil
 	}
 

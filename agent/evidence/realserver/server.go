@@ -35,7 +35,7 @@ const (
 //
 //	in service → paused      After a hint, a SYN on the clients' path is refused, or neither it nor a ping gets a response.
 //	in service → stalled     Connections pile up, while the other servers finish theirs.
-//	paused     → in service  The SYN passes, or a firewall may drop it or ban the director, or the health check has removed the server.
+//	paused     → in service  The SYN passes, or a firewall may drop or reject it or ban the director, or the check has removed the server.
 //	stalled    → in service  The pile is gone or has had responses, the other servers have caught up, or a minute has passed.
 //	any        → out         A probe fails in three rounds, and the health check, if any, does not see that failure.
 //	out        → in service  That probe passes, or may be filtered and has failed for retryAfter.

@@ -40,7 +40,7 @@ type site struct {
 	// patience is how long a client waits for a response.
 	patience time.Duration
 	reads    int
-	refusals func(netip.AddrPort)
+	refusals func(netip.AddrPort, netip.Addr)
 	ports    uint16
 }
 
@@ -48,7 +48,7 @@ type site struct {
 //
 //   - "dead" is silent, "off" does not even reply to ARP, and "closed" refuses everything.
 //   - "novip" ignores the VIP, "onlyvip" refuses its own address, and "wildcard" responds to a query from its own address.
-//   - "noping" ignores echo requests, "novipping" those for the VIP, and "nosyn" the director's SYNs.
+//   - "noping" ignores echo requests, "novipping" those for the VIP, and "nosyn" the director's SYNs, which "rejects" refuses.
 //   - "ufw" ignores the sixth SYN within 30 s, and "far" is 150 ms away.
 //   - "stalled" accepts connections but never responds, "slow" takes a second, "slower" 3 s, and "lasting" keeps them open.
 //   - "curt" closes each connection at once, without serving it.
@@ -242,7 +242,7 @@ func (s *site) sendClient() {
 	s.mu.Unlock()
 
 	if isRefusedHere && report != nil {
-		report(to.address)
+		report(to.address, st.VIP(7))
 	}
 }
 
@@ -307,7 +307,7 @@ func (s *site) Probe(ctx context.Context, server netip.Addr, path spec.VIPPath) 
 		return spec.VIPError{Path: path}
 	case b.is("far") && !goroutine.Sleep(ctx, 150*time.Millisecond):
 		return spec.VIPError{Path: path}
-	case isSYN && (b.is("closed") || b.is("onlyvip") && isOwn || s.service().Protocol == spec.UDP):
+	case isSYN && (b.is("closed", "rejects") || b.is("onlyvip") && isOwn || s.service().Protocol == spec.UDP):
 		return spec.VIPError{Path: path, Refused: true}
 	}
 	return nil
@@ -333,7 +333,7 @@ func (s *site) Query(ctx context.Context, server netip.Addr, _ spec.VIPPath, pay
 	return spec.Handshakes{Outcome: spec.HandshakeAnswered}
 }
 
-func (s *site) WatchRefusals(ctx context.Context, _ netip.Addr, report func(netip.AddrPort)) {
+func (s *site) WatchRefusals(ctx context.Context, _ netip.Addr, report func(netip.AddrPort, netip.Addr)) {
 	s.edit(func() { s.refusals = report })
 	<-ctx.Done()
 	s.edit(func() { s.refusals = nil })
@@ -363,7 +363,8 @@ func (s *site) Table() iter.Seq[conntable.Entry] {
 			s.ports++
 			add(b, "ESTABLISHED", s.ports)
 		}
-		if b.is("stuck") {
+		hasRefusedClients := b.is("closed") && len(b.open) > 0
+		if b.is("stuck") || hasRefusedClients {
 			add(b, "SYN_RECV", math.MaxUint16)
 		}
 	}

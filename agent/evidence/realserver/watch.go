@@ -80,6 +80,8 @@ type Watch struct {
 	reconfigured chan struct{}
 	// inherited has the records of the previous agent, until services has taken them.
 	inherited map[spec.ServerKey]Record
+	// directors has their addresses at the last sample of the connection table.
+	directors map[netip.Addr]bool
 }
 
 // service is the evidence about one virtual server.

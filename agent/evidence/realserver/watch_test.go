@@ -198,6 +198,25 @@ func TestWorkingServerIsNeverPaused(t *testing.T) {
 	}
 }
 
+func TestClientsShowThatANewFirewallRejectsTheDirector(t *testing.T) {
+	for _, options := range [][]string{nil, {checked}, {byNAT}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := busySite(t, "", options...)
+			s.set(1, "lasting rejects")
+			s.set(2, "lasting")
+
+			for range 150 {
+				if time.Sleep(100 * time.Millisecond); s.verdict(1).Out != "" {
+					t.Fatalf("with %v, the server is out", options)
+				}
+			}
+			if s.watchFor(time.Minute) {
+				t.Errorf("with %v, the server is still paused", options)
+			}
+		})
+	}
+}
+
 func TestClientsShowThatANewFirewallDropsTheProbes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := busySite(t, "lasting")

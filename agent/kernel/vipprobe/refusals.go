@@ -15,8 +15,8 @@ import (
 // refusalGap limits the reports to 100 a second. The kernel drops the other resets.
 const refusalGap = 10 * time.Millisecond
 
-// WatchRefusals reports the senders of the incoming resets that refuse a SYN, in the family of an address, until the context is done.
-func (*Prober) WatchRefusals(ctx context.Context, family netip.Addr, report func(from netip.AddrPort)) {
+// WatchRefusals reports the incoming resets that refuse a SYN, in the family of an address, until the context is done.
+func (*Prober) WatchRefusals(ctx context.Context, family netip.Addr, report func(from netip.AddrPort, to netip.Addr)) {
 	fd, err := openFiltered(linkProtocol(family), refusalFilter(family))
 	if err != nil {
 		return // the probes need the same permission, and report that
@@ -29,7 +29,7 @@ func (*Prober) WatchRefusals(ctx context.Context, family netip.Addr, report func
 	for packet := make([]byte, maxHeaders); goroutine.Sleep(ctx, refusalGap); {
 		n, _ := socket.Read(packet) // it fails once the context is done, or once when an interface goes down
 		if ip, ok := parseIP(packet[:n]); ok {
-			report(netip.AddrPortFrom(ip.from, portsOf(ip.payload).From))
+			report(netip.AddrPortFrom(ip.from, portsOf(ip.payload).From), ip.to)
 		}
 	}
 }
