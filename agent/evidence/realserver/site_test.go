@@ -63,8 +63,9 @@ type backend struct {
 	// credit is for the scheduler.
 	open           []openConnection
 	closed, credit int
-	// packets counts those of its clients.
-	packets int
+	// packets counts those of its clients, and handshakes the clients that it has accepted.
+	packets    int
+	handshakes uint16
 	// clients, syns and pings count what it has got. synTimes is for ufw.
 	clients, syns, pings int
 	synTimes             []time.Time
@@ -221,6 +222,9 @@ func (s *site) sendClient() {
 	// A client sends a SYN, an ACK and its request, then acknowledges the response, and ends with a FIN.
 	to.packets += 3
 	lastPackets := 2
+	if !to.is("dead", "off", "closed", "novip") {
+		to.handshakes++
+	}
 
 	lasts, isRefusedHere := 5*time.Millisecond, to.is("closed") && s.service().ForwardingMethod == spec.NAT
 	switch {
@@ -358,10 +362,11 @@ func (s *site) Table() iter.Seq[conntable.Entry] {
 	}
 
 	for _, b := range s.backends {
-		getsClients := s.rate > 0 && s.weightOf(b) > 0 && !b.is("dead", "off", "closed", "novip")
-		if b.is("serving") || getsClients {
+		if b.is("serving") {
 			s.ports++
 			add(b, "ESTABLISHED", s.ports)
+		} else if b.handshakes > 0 {
+			add(b, "ESTABLISHED", b.handshakes)
 		}
 		hasRefusedClients := b.is("closed") && len(b.open) > 0
 		if b.is("stuck") || hasRefusedClients {
