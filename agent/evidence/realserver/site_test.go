@@ -231,11 +231,14 @@ func (s *site) sendClient() {
 	case isRefusedHere, to.is("curt"):
 		s.lost++
 	case to.is("dead", "off", "closed", "novip"):
-		s.lost, lasts = s.lost+1, time.Minute
+		s.lost, to.packets, lasts, lastPackets = s.lost+1, to.packets-2, time.Minute, 0
 	case to.is("stalled"):
 		s.lost, lasts, lastPackets = s.lost+1, s.patience, 1
 	case to.is("slow"):
 		lasts = time.Second
+	case to.is("slower") && to.is("lasting"):
+		lasts = time.Hour
+		time.AfterFunc(3*time.Second, func() { s.edit(func() { to.packets++ }) })
 	case to.is("slower"):
 		lasts = 3 * time.Second
 	case to.is("lasting"):

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math"
 	"time"
-
-	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 )
 
 // A server on a locked database or a hung disk still accepts connections, so no SYN shows its failure. wlc would avoid it for its open
@@ -21,14 +19,9 @@ const (
 	// maxStall bounds a stall, because the kernel also counts the connections of clients that have disappeared.
 	maxStall = time.Minute
 
-	// The kernel's packet totals lag by up to totalsLag. A client that waits has sent at least two packets fewer than one that is done:
-	// the acknowledgment of the response, and its FIN. One that has a response and stays lacks only the FIN, and one that has given up
-	// lacks only the acknowledgment.
-	totalsLag                       = 2200 * time.Millisecond
-	missingIfOpen, missingIfDrained = 1.25, 0.5
 	// respondsFor is how long a server cannot stall after its clients' packets have shown that it responds.
 	respondsFor = 5 * time.Minute
-	// maxSlow is the longest wait whose end is reviewed. Clients that wait longer add keepalives.
+	// maxSlow is for how long the packets of a pile can show responses. Clients that wait longer add keepalives.
 	maxSlow = 10 * time.Second
 )
 
@@ -45,27 +38,8 @@ type stall struct {
 	// countedAt is when the totals include the whole pile, and before has them without it. drainedAt is when the pile ended, or zero.
 	countedAt, drainedAt time.Time
 	before               totals
-	needsReview          bool
+	isRepeat             bool
 	respondsUntil        time.Time
-}
-
-// totals are the kernel's counters of a server and of its service.
-type totals struct{ server, service ipvs.Counts }
-
-// showResponses reports whether the clients of a pile have sent about as much as those of the other servers, which may then be
-// finishing theirs only because they fail at once.
-func (now totals) showResponses(before totals, missing float64) bool {
-	growth := func(is, was ipvs.Counts) (connections, packets float64) {
-		return float64(is.Connections) - float64(was.Connections), float64(is.IncomingPackets) - float64(was.IncomingPackets)
-	}
-	connections, packets := growth(now.server, before.server)
-	allConnections, allPackets := growth(now.service, before.service)
-	if connections <= 0 || allConnections <= connections {
-		return false
-	}
-
-	usual := (allPackets - packets) / (allConnections - connections)
-	return connections*usual-packets < missing
 }
 
 func (s *stall) noteFinished(n uint32) {
@@ -131,28 +105,38 @@ func (s *server) hasStalled(share float64) bool {
 }
 
 func (s *server) beginStall() {
-	p, isRepeat := &s.pile, time.Now().Before(s.stall.repeatsUntil)
+	p := &s.pile
 	reason := fmt.Sprintf("it has finished none of its last %d connections, while the other servers finish theirs", p.size())
-	s.stall = stall{reason: reason, floor: p.floor, size: p.size(), since: p.since, before: p.before, countedAt: time.Now().Add(totalsLag)}
-
-	// The totals of a repeat may include the packets with which the previous clients have given up.
-	s.stall.needsReview = !isRepeat
+	s.stall = stall{
+		reason: reason, floor: p.floor, size: p.size(), since: p.since,
+		before: p.before, countedAt: time.Now().Add(totalsLag), isRepeat: time.Now().Before(s.stall.repeatsUntil),
+	}
 }
 
-// provesToRespond reviews a stall once. Later on, waiting clients would add keepalives.
-func (s *server) provesToRespond() bool {
-	if !s.stall.needsReview || time.Now().Before(s.stall.countedAt) {
-		return false
+func (s *server) packetsOfStall() packets {
+	if time.Now().Before(s.stall.countedAt) {
+		return packets{}
 	}
+	return s.pile.totals.since(s.stall.before, s.stall.size)
+}
 
-	s.stall.needsReview = false
-	waiting := excess(s.pile.counts.Active, s.stall.floor)
-	return waiting >= s.stall.size && s.pile.totals.showResponses(s.stall.before, missingIfOpen*float64(s.stall.size))
+// provesToRespond reports whether the open connections of a stall have had responses. The totals of a repeat may include the packets
+// with which the previous clients have given up.
+func (s *server) provesToRespond() bool {
+	allAreOpen := excess(s.pile.counts.Active, s.stall.floor) >= s.stall.size
+	isComparable := allAreOpen && !s.stall.isRepeat && time.Since(s.stall.since) <= maxSlow
+
+	return isComparable && s.packetsOfStall().showResponses(missingIfOpen)
 }
 
 func (s *server) hasCaughtUp(share float64) bool {
-	open, wasDrained := s.pile.counts.Active, !s.stall.drainedAt.IsZero()
-	return wasDrained || open <= s.stall.floor || float64(open) <= share || time.Since(s.stall.since) >= maxStall || !s.target.mayPause
+	open := s.pile.counts.Active
+	isDrained := !s.stall.drainedAt.IsZero() || open <= s.stall.floor || float64(open) <= share
+
+	// The kernel counts a connection that a dr server has refused for a minute, although nobody waits for it.
+	isStale := s.packetsOfStall().showRefusals() || time.Since(s.stall.since) >= maxStall
+
+	return isDrained || isStale || !s.target.mayPause
 }
 
 // endStall resumes a server that has caught up, unless the totals may yet show that it is only slow. Such a server gets the time to
@@ -166,7 +150,7 @@ func (s *server) endStall() (isResumed bool) {
 	waited := st.drainedAt.Sub(st.since)
 	isDrained := excess(s.pile.counts.Active, st.floor) <= st.size/2
 	mayBeSlow := isDrained && waited >= stallTime && waited <= maxSlow && s.target.mayPause
-	hasResponded := !time.Now().Before(st.countedAt) && s.pile.totals.showResponses(st.before, missingIfDrained*float64(st.size))
+	hasResponded := s.packetsOfStall().showResponses(missingIfDrained)
 
 	switch {
 	case mayBeSlow && hasResponded:

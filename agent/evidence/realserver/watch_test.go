@@ -403,7 +403,7 @@ func TestClientsThatGiveUpDoNotMakeAStalledServerLookSlow(t *testing.T) {
 }
 
 func TestWorkingServerKeepsItsShareBesideOneThatFailsAtOnce(t *testing.T) {
-	for _, words := range []string{"lasting", "slower"} {
+	for _, words := range []string{"lasting", "slower", "slower lasting"} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSite(t, 2, checked)
 			s.set(1, words)
@@ -416,6 +416,20 @@ func TestWorkingServerKeepsItsShareBesideOneThatFailsAtOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// No SYN can pause this server, so its refused clients look like a stall.
+func TestRestartedServerThatAdmitsOnlyClientsGetsThemBackSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := busySite(t, "nosyn noping")
+		s.set(1, "closed nosyn noping")
+		time.Sleep(2 * time.Second)
+
+		s.set(1, "nosyn noping")
+		if time.Sleep(3 * time.Second); s.watchFor(time.Minute) {
+			t.Error("the server has recovered, but was paused")
+		}
+	})
 }
 
 // Beside a slow check, a refusal is the last SYN for 30 s.
