@@ -117,7 +117,10 @@ func (s *server) packetsOfStall() packets {
 	if time.Now().Before(s.stall.countedAt) {
 		return packets{}
 	}
-	return s.pile.totals.since(s.stall.before, s.stall.size)
+
+	// A few more may have arrived before the pause took effect.
+	size := max(s.stall.size, excess(s.pile.counts.Active, s.stall.floor))
+	return s.pile.totals.since(s.stall.before, size)
 }
 
 // provesToRespond reports whether the open connections of a stall have had responses. The totals of a repeat may include the packets
