@@ -95,9 +95,9 @@ func (s *server) hasStalled(share float64) bool {
 		least, wait = repeatPile, 0
 	}
 
-	// The count of lasting connections varies by about its square root.
-	size := float64(p.size())
-	isLarge := size >= least+2*math.Sqrt(float64(p.floor))
+	// The count of lasting connections varies by about its square root. Those that the other servers lack may be left from a failure.
+	size, lasting := float64(p.size()), min(float64(p.floor), share)
+	isLarge := size >= least+2*math.Sqrt(lasting)
 	isAhead := float64(p.counts.Active)-share >= max(least-1, size/2)
 	othersFinish := s.service.traffic.finishes-p.finishes >= siblingFinishes
 
@@ -129,7 +129,7 @@ func (s *server) provesToRespond() bool {
 	allAreOpen := excess(s.pile.counts.Active, s.stall.floor) >= s.stall.size
 	isComparable := allAreOpen && !s.stall.isRepeat && time.Since(s.stall.since) <= maxSlow
 
-	return isComparable && s.packetsOfStall().showResponses(missingIfOpen)
+	return isComparable && s.packetsOfStall().showResponses()
 }
 
 func (s *server) hasCaughtUp(share float64) bool {
@@ -153,7 +153,7 @@ func (s *server) endStall() (isResumed bool) {
 	waited := st.drainedAt.Sub(st.since)
 	isDrained := excess(s.pile.counts.Active, st.floor) <= st.size/2
 	mayBeSlow := isDrained && waited >= stallTime && waited <= maxSlow && s.target.mayPause
-	hasResponded := s.packetsOfStall().showResponses(missingIfDrained)
+	hasResponded := s.packetsOfStall().endedWithResponses()
 
 	switch {
 	case mayBeSlow && hasResponded:

@@ -1,6 +1,7 @@
 package realserver
 
 import (
+	"math"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
@@ -15,6 +16,8 @@ const (
 	// A client that waits has sent at least two packets fewer than one that is done: the acknowledgment of the response, and its FIN.
 	// One that has a response and stays lacks only the FIN, and one that has given up lacks only the acknowledgment.
 	missingIfOpen, missingIfDrained = 1.5, 0.5
+	// leastIfDone is what a client that is done has sent. Some also acknowledge the server's FIN separately, depending on their timing.
+	leastIfDone = 5
 	// A refused client has sent only its SYN.
 	sentIfRefused = 1.5
 )
@@ -42,8 +45,14 @@ func (now totals) since(before totals, pileSize uint32) packets {
 	return packets{sent: (sent - (connections-size)*usual) / size, usual: usual}
 }
 
-// showResponses reports whether the clients have sent about as much as those of the other servers, which may then be finishing theirs
+// showResponses reports whether clients that stay have sent about as much as those of the other servers, which may then be finishing theirs
 // only because they fail at once.
-func (p packets) showResponses(missing float64) bool { return p.usual > 0 && p.usual-p.sent < missing }
+func (p packets) showResponses() bool {
+	const noise = 0.1
+	withoutSeparateAcks := max(min(p.usual, leastIfDone), math.Floor(p.usual+noise))
+	return p.usual > 0 && withoutSeparateAcks-p.sent < missingIfOpen
+}
+
+func (p packets) endedWithResponses() bool { return p.usual > 0 && p.usual-p.sent < missingIfDrained }
 
 func (p packets) showRefusals() bool { return p.usual > 0 && p.sent < sentIfRefused }

@@ -389,6 +389,23 @@ func TestStalledServerGetsFewClients(t *testing.T) {
 	}
 }
 
+func TestEntriesOfAnEarlierFailureDoNotHideAStall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := busySite(t, "", checked)
+		s.set(1, "closed")
+		time.Sleep(time.Second)
+		s.set(1, "")
+		s.edit(func() { s.rate = 3 })
+		time.Sleep(30 * time.Second)
+
+		before := s.lostClients()
+		s.set(1, "stalled")
+		if time.Sleep(5 * time.Second); s.lostClients()-before > 4 {
+			t.Errorf("%d of 15 clients have failed", s.lostClients()-before)
+		}
+	})
+}
+
 func TestClientsThatGiveUpDoNotMakeAStalledServerLookSlow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSite(t, 2, checked)

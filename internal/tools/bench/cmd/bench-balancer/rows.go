@@ -59,6 +59,11 @@ const detection = 15 * time.Second
 
 // rows ends with the crash, which is not repaired.
 var rows = []row{{
+	// This is first, because wlc avoids a backend for the entries that an earlier failure has left.
+	name: "stall", scenario: "a backend stalls, while its check passes", loss: fewRequests, clients: slowClients,
+	phase: betweenChecks, watch: stalledRequests * slowClients.interval,
+	fault: setStalled(true), verify: requestsHaveStalled, repair: setStalled(false),
+}, {
 	name: "backend", scenario: "a backend's server exits", loss: oneBackend,
 	phase: betweenChecks, watch: detection, verify: oneBackendServes,
 	fault:  func(_ context.Context, s *site) error { return s.backends[0].stop() },
@@ -73,10 +78,6 @@ var rows = []row{{
 	phase: betweenChecks, watch: detection, verify: oneBackendServes,
 	fault:  func(_ context.Context, s *site) error { return s.backends[0].host.Isolate() },
 	repair: func(_ context.Context, s *site) error { return s.backends[0].host.Restore() },
-}, {
-	name: "stall", scenario: "a backend stalls, while its check passes", loss: fewRequests, clients: slowClients,
-	phase: betweenChecks, watch: stalledRequests * slowClients.interval,
-	fault: setStalled(true), verify: requestsHaveStalled, repair: setStalled(false),
 }, {
 	name: "page", scenario: "the health page moves on all backends", loss: noConnection,
 	phase: betweenChecks, watch: detection, verify: checksMissedThePage,
