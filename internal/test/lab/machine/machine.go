@@ -260,7 +260,8 @@ func (m *Machine) WaitBooted(ctx context.Context) error {
 	state, err := m.Output(ctx, "systemctl", "is-system-running", "--wait")
 	if err != nil {
 		failed, _ := m.Output(ctx, "systemctl", "--failed", "--no-pager")
-		return fmt.Errorf("boot %s: %s: %w\n%s", m.name, strings.TrimSpace(state), err, failed)
+		warnings, _ := m.Output(ctx, "journalctl", "--boot", "--priority=warning", "--lines=20", "--no-pager")
+		return fmt.Errorf("boot %s: %s: %w\n%s%s", m.name, strings.TrimSpace(state), err, failed, warnings)
 	}
 	return nil
 }
