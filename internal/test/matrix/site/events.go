@@ -26,6 +26,8 @@ type course struct {
 const (
 	// recoveryTime covers three failed checks or probes, and a client's next retransmission after them.
 	recoveryTime = 20 * time.Second
+	// goneTime also covers the wait before the clients of a host that is gone are reset.
+	goneTime = recoveryTime + 30*time.Second
 	// quietTime covers the same checks where no client should notice, and the 10 s that status may take.
 	quietTime = 14 * time.Second
 	// pause separates the steps of an event, so that every client sends a few requests between them.
@@ -48,10 +50,15 @@ func (s *site) causeEvent(ctx context.Context) (c course, err error) {
 		return s.failOver(ctx)
 	}
 
+	silenceTime := recoveryTime
+	if s.row.Has(matrix.Lasting) && !s.row.Has(matrix.ExpiresConnections) {
+		silenceTime = goneTime
+	}
+
 	steps := map[matrix.Value][]step{
 		matrix.NoEvent:   {wait(quietTime)},
 		matrix.Exit:      {exit, wait(recoveryTime)},
-		matrix.Silence:   {victim.host.Isolate, wait(recoveryTime)},
+		matrix.Silence:   {victim.host.Isolate, wait(silenceTime)},
 		matrix.Stall:     {do(func() { victim.isStalled.Store(true) }), wait(recoveryTime)},
 		matrix.Errors:    {do(func() { victim.isFailing.Store(true) }), wait(recoveryTime)},
 		matrix.Restart:   {exit, wait(time.Second), restart, wait(quietTime)},
