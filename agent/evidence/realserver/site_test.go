@@ -51,6 +51,7 @@ type site struct {
 //   - "noping" ignores echo requests, "novipping" those for the VIP, and "nosyn" the director's SYNs, which "rejects" refuses.
 //   - "ufw" ignores the sixth SYN within 30 s, and "far" is 150 ms away.
 //   - "stalled" accepts connections but never responds, "slow" takes a second, "slower" 3 s, and "lasting" keeps them open.
+//   - "sessions" has connections of 6 s.
 //   - "curt" closes each connection at once, without serving it.
 //   - "serving" completes handshakes without a rate of clients, and "stuck" has such clients that get no response.
 //   - "failing" fails its health check, and "healthy" passes it regardless.
@@ -239,6 +240,8 @@ func (s *site) sendClient() {
 	case to.is("slower") && to.is("lasting"):
 		lasts = time.Hour
 		time.AfterFunc(3*time.Second, func() { s.edit(func() { to.packets++ }) })
+	case to.is("sessions"):
+		lasts = 6 * time.Second
 	case to.is("slower"):
 		lasts = 3 * time.Second
 	case to.is("lasting"):

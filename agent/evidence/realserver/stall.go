@@ -16,6 +16,8 @@ const (
 	stallTime             = 1500 * time.Millisecond
 	// siblingFinishes is in how many readings the other servers must have finished connections meanwhile. One may be their restart.
 	siblingFinishes = 2
+	// maxUsual is how long the connections of those may take on average, apart from fewLasting.
+	maxUsual, fewLasting = 3 * time.Second, 10
 	// maxStall bounds a stall, because the kernel also counts the connections of clients that have disappeared.
 	maxStall = time.Minute
 
@@ -101,7 +103,11 @@ func (s *server) hasStalled(share float64) bool {
 	isAhead := float64(p.counts.Active)-share >= max(least-1, size/2)
 	othersFinish := s.service.traffic.finishes-p.finishes >= siblingFinishes
 
-	return isLarge && isAhead && othersFinish && time.Since(p.since) >= wait
+	// Their open connections amount to the arrivals of so many seconds. If theirs last too, this one may just have the longest.
+	age := time.Since(p.since)
+	othersArePrompt := (share-fewLasting)/size*age.Seconds() <= maxUsual.Seconds()
+
+	return isLarge && isAhead && othersFinish && othersArePrompt && age >= wait
 }
 
 func (s *server) beginStall() {

@@ -175,15 +175,16 @@ func TestWorkingServerIsNeverPaused(t *testing.T) {
 		before, first, second string
 		options               []string
 	}{
-		"steady load":             {},
-		"growing load":            {"lasting", "lasting", "lasting", nil},
-		"it is far away":          {"far lasting", "far lasting", "far lasting", nil},
-		"both are slow":           {"", "slow", "slow", nil},
-		"only one is slow":        {"", "slow", "", nil},
-		"a firewall drops SYNs":   {"lasting", "lasting nosyn", "lasting", nil},
-		"the same beside a check": {"lasting", "lasting nosyn", "lasting", []string{checked}},
-		"it admits only clients":  {"lasting nosyn noping", "lasting nosyn noping", "lasting", nil},
-		"ufw limit":               {"lasting ufw", "lasting ufw", "lasting ufw", nil},
+		"steady load":                  {},
+		"growing load":                 {"lasting", "lasting", "lasting", nil},
+		"it gets the longest sessions": {"", "lasting", "sessions", nil},
+		"it is far away":               {"far lasting", "far lasting", "far lasting", nil},
+		"both are slow":                {"", "slow", "slow", nil},
+		"only one is slow":             {"", "slow", "", nil},
+		"a firewall drops SYNs":        {"lasting", "lasting nosyn", "lasting", nil},
+		"the same beside a check":      {"lasting", "lasting nosyn", "lasting", []string{checked}},
+		"it admits only clients":       {"lasting nosyn noping", "lasting nosyn noping", "lasting", nil},
+		"ufw limit":                    {"lasting ufw", "lasting ufw", "lasting ufw", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
