@@ -100,8 +100,8 @@ test-long: lab-tools acc-tools ## after `make test`, run the remaining long test
 	@$(call in-turn,builds-and-tools $(REMAINING) scenarios-and-sim lab-stacks lab-emulated lab-cluster); \
 	  $(SUMMARY) -complete $(SHORT_SUITES) $(PR_SUITES) $(LONG_SUITES); exit $$status
 
-# Each of these pairs parts that would leave a CPU idle. Only the first runs compilers.
-.PHONY: builds-and-tools unit-and-acc-long scenarios-and-sim
+# Each of these pairs parts that would leave a CPU idle. Only the first runs compilers at normal priority.
+.PHONY: builds-and-tools unit-and-acc-long scenarios-and-sim sim-and-spare
 builds-and-tools:
 	@$(MAKE) -k -j2 --output-sync=target stack-tools test-tools lab-build build-variants
 
@@ -109,7 +109,11 @@ unit-and-acc-long:
 	@$(MAKE) -k -j2 --output-sync=target testacc-long unit-long
 
 scenarios-and-sim:
-	@$(MAKE) -k -j2 --output-sync=target lab-scenarios sim-long
+	@$(MAKE) -k -j2 --output-sync=target lab-scenarios sim-and-spare
+
+# The simulation ends long before the scenarios. SPARE names a target that then gets their idle CPU time.
+sim-and-spare:
+	@status=0; $(MAKE) sim-long || status=$$?; $(if $(SPARE),nice -n 19 $(MAKE) $(SPARE);) exit $$status
 
 .PHONY: test-race
 test-race: needed unit-tools acc-tools ## run the short unit tests, the wire tests and the provider with the race detector

@@ -61,16 +61,24 @@ func TestEveryCauseIsFoundAndNothingElse(t *testing.T) {
 			}
 		})
 	}
-	t.Run("healthy with a lost packet", p.lostPacket)
-	t.Run("first servers", p.firstServers)
-	t.Run("slow first server", p.slowFirstServer)
-	t.Run("local_clients", p.localClients)
-	t.Run("vip_exposes", p.vipExposes)
-	t.Run("drain_unsupported", p.drainUnsupported)
-	t.Run("left_out", p.leftOut)
-	t.Run("reset_unsupported", p.resetUnsupported)
-	t.Run("table_differs", p.foreignTable)
-	t.Run("stateful firewall", p.statefulFirewall)
+
+	// A stall of the guest may have moved the VIPs during the previous case.
+	run := func(name string, test func(*testing.T)) {
+		p.settle(t)
+		t.Run(name, test)
+	}
+	run("healthy with a lost packet", p.lostPacket)
+	run("first servers", p.firstServers)
+	run("slow first server", p.slowFirstServer)
+	run("local_clients", p.localClients)
+	run("vip_exposes", p.vipExposes)
+	run("drain_unsupported", p.drainUnsupported)
+	run("left_out", p.leftOut)
+	run("reset_unsupported", p.resetUnsupported)
+	run("table_differs", p.foreignTable)
+	run("stateful firewall", p.statefulFirewall)
+	p.settle(t)
+
 	sample := []string{"server_lacks_address: active director", "server_lacks_route", "server_answers_arp", "adverts_dropped: in"}
 	for _, c := range causes() {
 		t.Run(c.name, func(t *testing.T) {
