@@ -39,9 +39,12 @@ type site struct {
 	rate, lost int
 	// patience is how long a client waits for a response.
 	patience time.Duration
-	reads    int
-	refusals func(netip.AddrPort, netip.Addr)
-	ports    uint16
+	// totalsPeriod is how often the kernel updates its totals, and totalsAt when it last did.
+	totalsPeriod time.Duration
+	totalsAt     time.Time
+	reads        int
+	refusals     func(netip.AddrPort, netip.Addr)
+	ports        uint16
 }
 
 // backend is a real server, whose behavior is a set of words:
@@ -67,6 +70,8 @@ type backend struct {
 	// packets counts those of its clients, and handshakes the clients that it has accepted.
 	packets    int
 	handshakes uint16
+	// total is what the kernel last published.
+	total ipvs.Counts
 	// clients, syns and pings count what it has got. synTimes is for ufw.
 	clients, syns, pings int
 	synTimes             []time.Time
@@ -264,6 +269,12 @@ func (s *site) ReadServices(_ context.Context, keys ...ipvs.ServiceKey) (ipvs.Ta
 	service := ipvs.Service{Destinations: map[netip.AddrPort]ipvs.Destination{}}
 	stats := ipvs.ServiceStats{Destinations: map[netip.AddrPort]ipvs.DestinationStats{}}
 	stats.Traffic.PerSecond.Connections = uint64(s.rate)
+
+	updatesTotals := time.Since(s.totalsAt) >= s.totalsPeriod
+	if updatesTotals {
+		s.totalsAt = time.Now()
+	}
+
 	for _, b := range s.backends {
 		b.open = slices.DeleteFunc(b.open, func(c openConnection) bool {
 			hasEnded := !c.end.After(time.Now())
@@ -273,13 +284,17 @@ func (s *site) ReadServices(_ context.Context, keys ...ipvs.ServiceKey) (ipvs.Ta
 			return hasEnded
 		})
 
+		if updatesTotals {
+			b.total = ipvs.Counts{Connections: uint64(b.clients), IncomingPackets: uint64(b.packets)}
+		}
+
 		service.Destinations[b.address] = ipvs.Destination{Weight: uint32(s.weightOf(b))}
 		stats.Destinations[b.address] = ipvs.DestinationStats{
 			Connections: ipvs.Connections{Active: uint32(len(b.open)), Inactive: uint32(b.closed)},
-			Traffic:     ipvs.Traffic{Total: ipvs.Counts{Connections: uint64(b.clients), IncomingPackets: uint64(b.packets)}},
+			Traffic:     ipvs.Traffic{Total: b.total},
 		}
-		stats.Traffic.Total.Connections += uint64(b.clients)
-		stats.Traffic.Total.IncomingPackets += uint64(b.packets)
+		stats.Traffic.Total.Connections += b.total.Connections
+		stats.Traffic.Total.IncomingPackets += b.total.IncomingPackets
 	}
 	return ipvs.Table{keys[0]: service}, ipvs.Stats{keys[0]: stats}, nil
 }

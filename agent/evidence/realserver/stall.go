@@ -158,14 +158,15 @@ func (s *server) endStall() (isResumed bool) {
 
 	waited := st.drainedAt.Sub(st.since)
 	isDrained := excess(s.pile.counts.Active, st.floor) <= st.size/2
-	mayBeSlow := isDrained && waited >= stallTime && waited <= maxSlow && s.target.mayPause
+	isReviewed := isDrained && waited >= stallTime && s.target.mayPause
 	hasResponded := s.packetsOfStall().endedWithResponses()
 
 	switch {
-	case mayBeSlow && hasResponded:
+	case isReviewed && hasResponded && waited <= maxSlow:
 		s.stall = stall{respondsUntil: time.Now().Add(waited + time.Second)}
 		s.pile.restart()
-	case mayBeSlow && time.Since(st.drainedAt) < totalsLag:
+	case isReviewed && !hasResponded && time.Since(st.drainedAt) < totalsLag:
+		// This also keeps the last packets of these clients from counting for the next pile.
 		return false
 	default:
 		s.resumeFromStall()

@@ -383,10 +383,39 @@ func TestStalledServerGetsFewClients(t *testing.T) {
 			}
 
 			s.set(1, "")
-			if time.Sleep(time.Second); s.watchFor(time.Minute) {
+			if time.Sleep(totalsLag + maxPoll); s.watchFor(time.Minute) {
 				t.Errorf("at %d clients a second, the server is paused after its recovery", rate)
 			}
 		})
+	}
+}
+
+// The kernel updates its totals every 2 s. If it is later than totalsLag, a stalled server may keep its share, as it does without the rule.
+func TestStallIsReviewedAtEveryPhaseOfTheKernelsTotals(t *testing.T) {
+	for name, tt := range map[string]struct {
+		period        time.Duration
+		first, second string
+		most          int
+	}{
+		"a stall":                    {2 * time.Second, "stalled", "", 20},
+		"a working server":           {2 * time.Second, "lasting", "curt", 126},
+		"a stall, too late":          {8 * time.Second, "stalled", "", 120},
+		"a working server, too late": {8 * time.Second, "lasting", "curt", 140}, // it is paused for up to 10 s,
+	} {
+		for phase := range 16 {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSite(t, 2, checked)
+				s.rate, s.totalsPeriod = 4, tt.period
+				s.start(t)
+				time.Sleep(10*time.Second + time.Duration(phase)*550*time.Millisecond)
+
+				s.set(1, tt.first)
+				s.set(2, tt.second)
+				if time.Sleep(time.Minute); s.lostClients() > tt.most {
+					t.Errorf("%s, phase %d: %d of 240 clients have failed, want at most %d", name, phase, s.lostClients(), tt.most)
+				}
+			})
+		}
 	}
 }
 
