@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -192,6 +193,11 @@ func (u *upgrader) handOverComponents(ctx context.Context, next *handover.Succes
 
 	u.sys.Settings.Suspend()
 	undo = append(undo, u.sys.Settings.Continue, u.sys.Rules.Suspend())
+
+	// After a rollback, 0.10 would take a master daemon with small messages for another program's, and give up connection sync.
+	if strings.HasPrefix(next.Version(), "0.10.") {
+		undo = append(undo, u.sys.Settings.StopDerivedMaster(ctx))
+	}
 
 	if err := u.sys.Store.Suspend(); err != nil {
 		return resume, err

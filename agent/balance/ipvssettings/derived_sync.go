@@ -38,6 +38,7 @@ func splitDaemons(kernel ipvs.Settings) (derived, others daemons) {
 	master, backup := ipvs.LoopbackDaemons()
 	others = daemons{kernel.Master, kernel.Backup}
 
+	master.MaxLength = 0 // another version of the agent may have chosen any
 	if runsAs(kernel.Master, &master) {
 		derived.master, others.master = kernel.Master, nil
 	}
@@ -127,6 +128,10 @@ func (r *Reconciler) startDerived(ctx context.Context, running *daemons) error {
 
 	master, backup := ipvs.LoopbackDaemons()
 
+	if !runsAs(running.master, &master) {
+		r.stopDerived(ctx, daemons{master: running.master})
+		running.master = nil
+	}
 	if running.backup == nil {
 		if err := r.IPVS.StartDaemon(ctx, backup); err != nil {
 			return err
@@ -150,6 +155,20 @@ func (r *Reconciler) stopDerived(ctx context.Context, running daemons) {
 		if err := r.IPVS.StopDaemon(ctx, *d); err != nil {
 			r.Log.Warn("cannot stop a sync daemon; retrying", "state", d.State.String(), "interface", d.Interface, "error", err)
 		}
+	}
+}
+
+// StopDerivedMaster stops the master daemon of a suspended Reconciler, for a successor that would not recognize it. Call undo before
+// Continue, so that the next session reads the connections that were not reported meanwhile.
+func (r *Reconciler) StopDerivedMaster(ctx context.Context) (undo func()) {
+	if !r.DerivedDaemons().Running {
+		return func() {}
+	}
+
+	master, _ := ipvs.LoopbackDaemons()
+	r.stopDerived(ctx, daemons{master: &master})
+	return func() {
+		r.setDerived(DerivedDaemons{Obstacle: "the sync daemons are restarting after a failed upgrade"})
 	}
 }
 

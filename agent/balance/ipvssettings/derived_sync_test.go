@@ -209,3 +209,38 @@ func TestDerivedSync_ReportsTuningThatItCannotOverride(t *testing.T) {
 		b.wantDerived(key, false, true)
 	}
 }
+
+func TestDerivedSync_ReplacesTheMasterOfAnotherVersion(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Report)
+	master, backup := ipvs.LoopbackDaemons()
+	older := master
+	older.MaxLength = 8000
+	b.kernel.Edit(func(s *ipvs.Settings) { s.Master, s.Backup = &older, &backup })
+
+	b.resync()
+	b.wantDerived("after an upgrade", true, false)
+	if kernel, _ := b.kernel.Settings(t.Context()); *kernel.Master != master {
+		t.Errorf("the kernel runs %s", kernel.Master)
+	}
+}
+
+func TestDerivedSync_RestartsAfterAFailedRollback(t *testing.T) {
+	t.Parallel()
+	b := deriving(t, drift.Report)
+	b.resync()
+
+	b.Suspend()
+	undo := b.StopDerivedMaster(t.Context())
+	if kernel, _ := b.kernel.Settings(t.Context()); kernel.Master != nil || kernel.Backup == nil {
+		t.Errorf("the successor finds\n%s", b.kernel)
+	}
+
+	undo()
+	b.Continue()
+	if b.DerivedDaemons().Obstacle == "" {
+		t.Error("the session continues without the connections of the gap")
+	}
+	b.resync()
+	b.wantDerived("after the failure", true, false)
+}

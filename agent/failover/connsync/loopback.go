@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
-	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rawsys"
 )
 
 // probeInterval is how often the agent tests that the host's firewall passes the master daemon's messages. Nothing else would
@@ -40,7 +39,9 @@ func openLoopback() (Network, error) {
 	l.index, l.master.index = iface.Index, iface.Index
 
 	var errs [2]error
-	l.master.member, errs[0] = openSocket(unix.AF_INET, unix.SOCK_DGRAM, l.master.join)
+	l.master.member, errs[0] = openSocket(unix.AF_INET, unix.SOCK_DGRAM, func(fd int) error {
+		return errors.Join(l.master.join(fd), unix.SetNonblock(fd, false)) // for receiveBatches
+	})
 	l.feeder, errs[1] = openSocket(unix.AF_INET, unix.SOCK_DGRAM, l.prepareFeeder)
 	err = cmp.Or(errs[:]...)
 	if err == nil {
@@ -68,21 +69,18 @@ func (l *loopback) awaitProbe() error {
 		return err
 	}
 
-	raw, err := l.master.member.SyscallConn()
-	if err != nil {
-		return err
+	const timeoutMilliseconds = 1000
+	sockets := []unix.PollFd{{Fd: int32(l.master.member.Fd()), Events: unix.POLLIN}}
+	for {
+		ready, err := unix.Poll(sockets, timeoutMilliseconds)
+		switch {
+		case errors.Is(err, unix.EINTR):
+		case err == nil && ready == 0:
+			return errLoopbackFiltered
+		default:
+			return err
+		}
 	}
-
-	_ = l.master.member.SetReadDeadline(time.Now().Add(time.Second)) // a socket supports it
-	defer func() { _ = l.master.member.SetReadDeadline(time.Time{}) }()
-	hasArrived := func(fd uintptr) bool {
-		_, _, err := unix.Recvfrom(int(fd), nil, unix.MSG_PEEK)
-		return err == nil
-	}
-	if raw.Read(hasArrived) != nil {
-		return errLoopbackFiltered
-	}
-	return nil
 }
 
 // Listen implements Network.
@@ -99,9 +97,11 @@ func (l *loopback) Listen(ctx context.Context, handle func([]byte, Arrival)) err
 		}
 	}()
 
-	err := receiveAll(ctx, l.master.member, func(message []byte, _ rawsys.Origin) {
+	master, backup := ipvs.LoopbackDaemons()
+	merged := merger{syncID: master.ID, limit: int(backup.MaxLength), emit: func(message []byte) { handle(message, Sent) }}
+	err := receiveBatches(ctx, int(l.master.member.Fd()), merged.limit, merged.add, func() {
 		heard.Store(true)
-		handle(message, Sent)
+		merged.flush()
 	})
 	return cmp.Or(context.Cause(ctx), err)
 }

@@ -197,37 +197,38 @@ func kernelRecords(message []byte, syncID uint8) iter.Seq[record] {
 	return recordsIn(message[messageHeader:])
 }
 
-// appendFiltered appends a message in the kernel's format with only the records that pass a test, or nothing if none does.
-func appendFiltered(b, message []byte, syncID uint8, keep func(record) bool) []byte {
-	start := len(b)
-	for r := range kernelRecords(message, syncID) {
-		if !keep(r) {
-			continue
-		}
-
-		if len(b) == start {
-			b = append(b, 0, syncID, 0, 0, 0, 1, 0, 0)
-		}
-		b = append(b, r...)
-		b[start+4]++
-		binary.BigEndian.PutUint16(b[start+2:], uint16(len(b)-start))
+// appendRecord adds a record to a message in the kernel's format, which may be empty.
+func appendRecord(message []byte, r record, syncID uint8) []byte {
+	if len(message) == 0 {
+		message = append(message, 0, syncID, 0, 0, 0, 1, 0, 0)
 	}
-	return b
+
+	message = append(message, r...)
+	message[4]++
+	binary.BigEndian.PutUint16(message[2:], uint16(len(message)))
+	return message
+}
+
+// filtered returns a message with only the records that pass a test, or an empty one if none does. It overwrites the buffer.
+func filtered(buffer, message []byte, syncID uint8, keep func(record) bool) []byte {
+	buffer = buffer[:0]
+	for r := range kernelRecords(message, syncID) {
+		if keep(r) {
+			buffer = appendRecord(buffer, r, syncID)
+		}
+	}
+	return buffer
 }
 
 // kernelMessages packs records into messages for a backup daemon.
 func kernelMessages(records []record, syncID uint8) (messages [][]byte) {
-	var m []byte
 	for _, r := range records {
-		if m == nil || len(m)+len(r) > maxMessage {
-			m = append(make([]byte, 0, maxMessage), 0, syncID, 0, 0, 0, 1, 0, 0)
-			messages = append(messages, nil)
+		if len(messages) == 0 || len(messages[len(messages)-1])+len(r) > maxMessage {
+			messages = append(messages, make([]byte, 0, maxMessage))
 		}
 
-		m = append(m, r...)
-		m[4]++
-		binary.BigEndian.PutUint16(m[2:], uint16(len(m)))
-		messages[len(messages)-1] = m
+		last := &messages[len(messages)-1]
+		*last = appendRecord(*last, r, syncID)
 	}
 	return messages
 }

@@ -41,7 +41,7 @@ func (r *relay) Listen(ctx context.Context, handle func([]byte, Arrival)) error 
 		return r.daemons.Listen(ctx, func(message []byte, _ Arrival) {
 			// The master daemon also reports the connections of other programs.
 			r.services.mu.RLock()
-			own = appendFiltered(own[:0], message, r.syncID, (&filter{services: r.services}).covers)
+			own = filtered(own, message, r.syncID, (&filter{services: r.services}).covers)
 			r.services.mu.RUnlock()
 
 			if len(own) > 0 {
@@ -105,7 +105,7 @@ func (r *relay) feed(ctx context.Context, message []byte) error {
 
 	r.services.mu.RLock()
 	defer r.services.mu.RUnlock()
-	r.filtered = appendFiltered(r.filtered[:0], message, r.syncID, (&filter{services: r.services}).mayFeed)
+	r.filtered = filtered(r.filtered, message, r.syncID, (&filter{services: r.services}).mayFeed)
 	if len(r.filtered) == 0 {
 		return nil
 	}

@@ -191,7 +191,7 @@ func TestFilteredMessageHasOnlyTheRecordsThatPass(t *testing.T) {
 		"a control message": {control{kind: serversEnded, records: open(1)}.encode(testSyncID), nil},
 	} {
 		const earlier = "earlier"
-		if got := appendFiltered([]byte(earlier), tt.message, testSyncID, record.isOpen); !bytes.Equal(got, append([]byte(earlier), tt.want...)) {
+		if got := filtered([]byte(earlier), tt.message, testSyncID, record.isOpen); !bytes.Equal(got, tt.want) {
 			t.Errorf("%s: %x, want %x after %q", name, got, tt.want, earlier)
 		}
 	}

@@ -6,13 +6,14 @@ import "net/netip"
 // interface, so the backup needs another port. No common program uses these ports, and they are 100 apart because the sysctl
 // sync_ports makes a daemon use up to 64.
 func LoopbackDaemons() (master, backup SyncDaemon) {
-	// Large messages cost less for each connection. A message counts its records in one byte, and 255 take 9,180 bytes.
-	const maxLength = 8000
+	// The master holds a message until the next record does not fit, or for up to 3 s, and a crash loses it. So its messages are
+	// small. The agent merges them for the backup, where large ones cost less. A message has at most 255 records, of 36 bytes or more.
+	const sentLength, fedLength = 80, 8000
 
 	master = SyncDaemon{
-		State: SyncMaster, Interface: "lo", ID: 1, Group: netip.AddrFrom4([4]byte{224, 0, 0, 81}), Port: 61848, TTL: 1, MaxLength: maxLength,
+		State: SyncMaster, Interface: "lo", ID: 1, Group: netip.AddrFrom4([4]byte{224, 0, 0, 81}), Port: 61848, TTL: 1, MaxLength: sentLength,
 	}
 	backup = master
-	backup.State, backup.Port = SyncBackup, master.Port+100
+	backup.State, backup.Port, backup.MaxLength = SyncBackup, master.Port+100, fedLength
 	return master, backup
 }

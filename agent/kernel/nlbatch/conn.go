@@ -55,7 +55,8 @@ func Open(namespace netns.NsHandle, protocol int, timeout time.Duration) (*Conn,
 	}
 	_ = unix.SetsockoptInt(s.GetFd(), unix.SOL_NETLINK, unix.NETLINK_CAP_ACK, 1)
 
-	return &Conn{socket: s, timeout: timeout, request: Request{first: 1}, receiver: rawsys.NewReceiver(datagramBytes)}, nil
+	// Two datagrams are enough to get the last part of a dump together with its end marker.
+	return &Conn{socket: s, timeout: timeout, request: Request{first: 1}, receiver: rawsys.NewReceiver(2, datagramBytes)}, nil
 }
 
 // Close closes the socket.

@@ -137,21 +137,25 @@ func recvfrom(fd int, buffer []byte) (int, Origin, error) {
 }
 
 // receiveCall holds the arguments of recvmmsg(2).
-type receiveCall struct {
-	vectors [maxReceived]unix.Iovec
-	headers [maxReceived]struct {
-		unix.Msghdr
-		length uint32
-	}
+type receiveCall struct{ headers []messageHeader }
+
+type messageHeader struct {
+	unix.Msghdr
+	length uint32
 }
 
-func (c *receiveCall) do(fd int, buffers, received *[maxReceived][]byte) (int, error) {
-	for i, b := range buffers {
-		c.vectors[i] = unix.Iovec{Base: unsafe.SliceData(b), Len: uint64(len(b))}
-		c.headers[i].Msghdr = unix.Msghdr{Iov: &c.vectors[i], Iovlen: 1}
+func newReceiveCall(buffers [][]byte) (c receiveCall) {
+	for _, b := range buffers {
+		vector := &unix.Iovec{Base: unsafe.SliceData(b), Len: uint64(len(b))}
+		c.headers = append(c.headers, messageHeader{Msghdr: unix.Msghdr{Iov: vector, Iovlen: 1}})
 	}
+	return c
+}
+
+func (c *receiveCall) do(fd int, buffers, received [][]byte) (int, error) {
 	// Not RawSyscall6: even a small IPVS dump can wait for a kernel lock that all network namespaces share.
-	n, _, errno := unix.Syscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&c.headers)), maxReceived, unix.MSG_WAITFORONE, 0, 0)
+	n, _, errno := unix.Syscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&c.headers[0])), uintptr(len(c.headers)),
+		unix.MSG_WAITFORONE, 0, 0)
 	if errno != 0 {
 		return 0, errno
 	}

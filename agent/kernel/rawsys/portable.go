@@ -124,7 +124,9 @@ func recvfrom(fd int, buffer []byte) (int, Origin, error) {
 // receiveCall reads one datagram at a time.
 type receiveCall struct{}
 
-func (receiveCall) do(fd int, buffers, received *[maxReceived][]byte) (int, error) {
+func newReceiveCall([][]byte) receiveCall { return receiveCall{} }
+
+func (receiveCall) do(fd int, buffers, received [][]byte) (int, error) {
 	n, err := unix.Read(fd, buffers[0])
 	if err != nil {
 		return 0, err

@@ -63,7 +63,7 @@ func TestDatagram_IsReceivedInOrder(t *testing.T) {
 			}
 		}
 		var got []string
-		for r := NewReceiver(16); len(got) < len(want); {
+		for r := NewReceiver(2, 16); len(got) < len(want); {
 			datagrams, err := r.Receive(d.FD)
 			if err != nil && !errors.Is(err, unix.EINTR) {
 				t.Fatal(err)
