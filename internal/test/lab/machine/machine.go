@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
@@ -226,6 +228,21 @@ func (m *Machine) PowerCut() error {
 	<-m.kernel.Exited
 	m.kernel = nil
 	return errors.Join(m.line.close(), m.terminal.Close())
+}
+
+// Pause stops the VM for some time, as a snapshot does. Its packets wait in a queue, and its clock keeps running.
+func (m *Machine) Pause(ctx context.Context, length time.Duration) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.kernel == nil {
+		return fmt.Errorf("pause %s: its power is off", m.name)
+	}
+
+	if err := syscall.Kill(m.kernel.PID, syscall.SIGSTOP); err != nil {
+		return fmt.Errorf("pause %s: %w", m.name, err)
+	}
+	err := lab.Sleep(ctx, length)
+	return errors.Join(err, syscall.Kill(m.kernel.PID, syscall.SIGCONT))
 }
 
 // Reboot reboots the VM cleanly. It returns when the VM accepts commands again, which is before its services start.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -17,6 +18,7 @@ const healthPath = "/healthz"
 
 // backend is a web server that responds with its host's name.
 type backend struct {
+	setup
 	host   *lab.Host
 	server *http.Server // nil while stopped
 	// pageMoved makes healthPath return status 404.
@@ -29,7 +31,7 @@ type backend struct {
 }
 
 func (b *backend) start(ctx context.Context) error {
-	listener, err := b.host.Listen(ctx, "tcp", fmt.Sprintf(":%d", service.Port()))
+	listener, err := b.host.Listen(ctx, "tcp", fmt.Sprintf(":%d", b.service.Port()))
 	if err != nil {
 		return err
 	}
@@ -49,10 +51,24 @@ func (b *backend) stop() error {
 	return server.Close()
 }
 
-func (b *backend) addVIP() error { return b.host.RealServerDR(service.Addr()) }
+// receiveClients prepares the host for the forwarding method. With NAT, it responds through the director, although the client is on its
+// network.
+func (b *backend) receiveClients(ctx context.Context) error {
+	if !b.isNAT {
+		return b.addVIP()
+	}
+
+	client := vms.Addresses(1)[0].Addr()
+	return errors.Join(
+		b.host.SetSysctl("net.ipv4.conf.all.accept_redirects", "0"),
+		b.host.SetSysctl("net.ipv4.conf.eth0.accept_redirects", "0"),
+		b.host.IP(ctx, fmt.Sprintf("route add %s via %s", client, b.service.Addr())))
+}
+
+func (b *backend) addVIP() error { return b.host.RealServerDR(b.service.Addr()) }
 
 func (b *backend) removeVIP(ctx context.Context) error {
-	return b.host.IP(ctx, fmt.Sprintf("address del %s/32 dev lo", service.Addr()))
+	return b.host.IP(ctx, fmt.Sprintf("address del %s/32 dev lo", b.service.Addr()))
 }
 
 func (b *backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -26,6 +27,8 @@ const (
 // connections are lasting connections to the service. They open at a steady rate, so that a move meets some of every age.
 // Read the fields after run has returned.
 type connections struct {
+	service netip.AddrPort
+
 	mu     sync.Mutex
 	opened int
 	broken []error
@@ -62,7 +65,7 @@ func (c *connections) use(ctx context.Context, client *lab.Host, pauses []func()
 	if client.Do(func() (err error) {
 		// Keepalives would make an idle connection known to connection sync, and most clients send none.
 		dialer := net.Dialer{Timeout: handshakeTimeout, KeepAlive: -1}
-		conn, err = dialer.DialContext(ctx, "tcp", service.String())
+		conn, err = dialer.DialContext(ctx, "tcp", c.service.String())
 		return err
 	}) != nil {
 		return

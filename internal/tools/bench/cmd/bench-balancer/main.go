@@ -27,8 +27,7 @@ func run(ctx context.Context) (status int, err error) {
 	flag.StringVar(&ours.terraform, "terraform", "terraform", "the program of Terraform or OpenTofu")
 	flag.StringVar(&ours.bin, "bin", "bin", "the directory with the provider")
 	list := flag.String("rows", strings.Join(rowNames(), ","), "the failures to measure")
-	known := []string{"failures"}
-	parts := bench.PartsFlag("balancer", known, known)
+	parts := bench.PartsFlag("balancer", partNames, partNames)
 	flag.Parse()
 
 	wanted, partsErr := parts.Wanted()
@@ -49,13 +48,17 @@ func run(ctx context.Context) (status int, err error) {
 		return 0, err
 	}
 
-	return parts.Measure(ctx, wanted, func(ctx context.Context, _ string, r *bench.Report) error {
-		return measure(ctx, [2]program{ours, keepalived{}}, selected, r)
+	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
+		programs := [2]program{ours, keepalived{}}
+		if part != mainPart {
+			return measure(ctx, programs, setups[part], slices.DeleteFunc(slices.Clone(selected), func(w row) bool { return !w.inAllSetups }), r)
+		}
+		return errors.Join(measure(ctx, programs, setups[part], selected, r), reportLines(r))
 	})
 }
 
 // measure runs each row on the sites of both programs concurrently, so that load on the host affects both alike.
-func measure(ctx context.Context, programs [2]program, selected []row, r *bench.Report) (err error) {
+func measure(ctx context.Context, programs [2]program, how setup, selected []row, r *bench.Report) (err error) {
 	var sites [2]*site
 	defer func() {
 		for _, s := range sites {
@@ -65,7 +68,7 @@ func measure(ctx context.Context, programs [2]program, selected []row, r *bench.
 		}
 	}()
 	if err := forBoth(ctx, programs, func(ctx context.Context, i int) (err error) {
-		sites[i], err = newSite(ctx, programs[i])
+		sites[i], err = newSite(ctx, programs[i], how)
 		return err
 	}); err != nil {
 		return err
@@ -82,9 +85,10 @@ func measure(ctx context.Context, programs [2]program, selected []row, r *bench.
 		for i, o := range outcomes {
 			fmt.Fprintf(os.Stderr, "%s with %s: %s\n", w.name, programs[i], o)
 		}
+		w.scenario = how.label + w.scenario
 		report(r, w, outcomes[0], outcomes[1])
 	}
-	return reportLines(r)
+	return nil
 }
 
 // forBoth calls do concurrently with the index of each program.

@@ -1,12 +1,10 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"embed"
-	"errors"
 	"fmt"
-	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -29,11 +27,11 @@ type program interface {
 	// Stringer returns the name of the program and of its systemd unit.
 	fmt.Stringer
 	// install sets up the service on both directors, and enables it at boot.
-	install(ctx context.Context, s *vms.Site) error
+	install(ctx context.Context, s *site) error
 	// failover returns the shell commands that move the VIP away from a director, and that let it return.
 	failover() (begin, undo string)
 	// schedulerCommand returns the shell command that selects the scheduler for a stalled backend, or the usual one.
-	schedulerCommand(forStall bool) string
+	schedulerCommand(service netip.AddrPort, forStall bool) string
 }
 
 // agent is lvs-agent, configured by Terraform.
@@ -48,17 +46,23 @@ func (agent) failover() (begin, undo string) {
 	return "lvs-agent failover web", "lvs-agent failover --undo web"
 }
 
-func (agent) schedulerCommand(bool) string { return "true" } // it keeps its default
+// schedulerCommand keeps the default.
+func (agent) schedulerCommand(netip.AddrPort, bool) string { return "true" }
 
-func (a agent) install(ctx context.Context, s *vms.Site) error {
+func (a agent) install(ctx context.Context, s *site) error {
 	for i := range s.Directors {
-		if err := a.Install(ctx, s, i); err != nil {
+		if err := a.Install(ctx, s.Site, i); err != nil {
 			return err
 		}
 	}
 
 	source := filepath.Join(s.Network.Dir(), "source")
-	if err := os.CopyFS(source, terraformFiles); err != nil {
+	if err := os.Mkdir(source, 0o755); err != nil {
+		return err
+	}
+	if err := s.eachFile(terraformFiles, func(path, text string) error {
+		return os.WriteFile(filepath.Join(source, path), []byte(text), 0o644)
+	}); err != nil {
 		return err
 	}
 	t, err := director.DevelopTerraform(s.Client, a.terraform, filepath.Join(a.bin, "terraform-provider-lvs"), source, s.Network.Dir(), nil)
@@ -85,7 +89,7 @@ func (keepalived) failover() (begin, undo string) {
 	return "echo 1 >/run/failover", "echo 0 >/run/failover"
 }
 
-func (keepalived) schedulerCommand(forStall bool) string {
+func (keepalived) schedulerCommand(service netip.AddrPort, forStall bool) string {
 	scheduler := "mh -b mh-fallback,mh-port"
 	if forStall {
 		scheduler = "wlc"
@@ -93,10 +97,10 @@ func (keepalived) schedulerCommand(forStall bool) string {
 	return fmt.Sprintf("ipvsadm -E -t %s -s %s", service, scheduler)
 }
 
-func (keepalived) install(ctx context.Context, s *vms.Site) error {
+func (keepalived) install(ctx context.Context, s *site) error {
 	for _, d := range s.Directors {
-		if err := eachFile(keepalivedFiles, func(path string, text []byte) error {
-			return d.WriteFile(ctx, strings.TrimPrefix(path, "keepalived"), bytes.NewReader(text), 0o644)
+		if err := s.eachFile(keepalivedFiles, func(path, text string) error {
+			return d.WriteFile(ctx, strings.TrimPrefix(path, "keepalived"), strings.NewReader(text), 0o644)
 		}); err != nil {
 			return err
 		}
@@ -105,14 +109,4 @@ func (keepalived) install(ctx context.Context, s *vms.Site) error {
 		}
 	}
 	return nil
-}
-
-func eachFile(files fs.FS, visit func(path string, text []byte) error) error {
-	return fs.WalkDir(files, ".", func(path string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		text, err := fs.ReadFile(files, path)
-		return errors.Join(err, visit(path, text))
-	})
 }

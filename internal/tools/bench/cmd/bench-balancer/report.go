@@ -20,10 +20,13 @@ func report(r *bench.Report, w row, ours, theirs outcome) {
 		r.Add(w.scenario+": failed requests", bench.Number, bench.Bound{}, compared(ours.failed, theirs.failed)...)
 	default:
 		var guarantee bench.Bound
-		if w.loss == noConnection {
+		if w.loss != someTraffic {
 			guarantee.Below = 1
 		}
 		r.Add(w.scenario+": failed requests", bench.Number, bench.Bound{}, compared(ours.failed, theirs.failed)...)
+		if w.loss == onlyTime {
+			r.Add("  lost requests", bench.Number, guarantee, compared(ours.failed-ours.recovered, theirs.failed-theirs.recovered)...)
+		}
 		r.Add("  broken connections", bench.Number, guarantee, compared(len(ours.broken), len(theirs.broken))...)
 	}
 	r.AddControl("  failed requests before the fault", bench.Number, 1, compared(ours.failedBefore, theirs.failedBefore)...)
@@ -43,8 +46,8 @@ func compared[N int | float64](ours, theirs N) []bench.Values {
 
 // countLines counts the lines of all files, except for comments and lines that are empty or only close a block.
 func countLines(files fs.FS) (n int, err error) {
-	err = eachFile(files, func(_ string, text []byte) error {
-		for line := range strings.Lines(string(text)) {
+	err = setups[mainPart].eachFile(files, func(_, text string) error {
+		for line := range strings.Lines(text) {
 			if line = strings.Trim(line, " \t\n}\\"); line != "" && !strings.HasPrefix(line, "#") {
 				n++
 			}

@@ -35,6 +35,8 @@ type row struct {
 	loss   loss
 	// clients are steadyClients if they are the zero value.
 	clients clients
+	// inAllSetups means that the row is not only in mainPart.
+	inAllSetups bool
 }
 
 // loss is what a failure may cost the clients, which decides how it is measured.
@@ -52,6 +54,8 @@ const (
 	someTraffic
 	// noConnection is measured like someTraffic, but the agent guarantees that no connection breaks.
 	noConnection
+	// onlyTime is like noConnection, and the agent also guarantees that retransmissions save every request.
+	onlyTime
 )
 
 // detection outlasts the time that either program needs to remove a backend or to replace a director.
@@ -89,7 +93,13 @@ var rows = []row{{
 	name: "reboot", scenario: "the active director reboots and returns", loss: noConnection,
 	phase: betweenAdverts, watch: settle, fault: reboot,
 }, {
-	name: "crash", scenario: "the active director loses power", loss: someTraffic,
+	name: "pause4", scenario: "the active director is paused for 4 s", loss: onlyTime, inAllSetups: true,
+	phase: betweenAdverts, watch: settle, fault: pauseFor(4 * time.Second),
+}, {
+	name: "pause8", scenario: "the active director is paused for 8 s", loss: onlyTime, inAllSetups: true,
+	phase: betweenAdverts, watch: settle, fault: pauseFor(8 * time.Second),
+}, {
+	name: "crash", scenario: "the active director loses power", loss: someTraffic, inAllSetups: true,
 	phase: betweenAdverts, watch: detection, fault: cutPower,
 	verify: func(ctx context.Context, s *site) error { return s.servedBy(ctx, len(s.backends)) },
 }}
@@ -121,7 +131,7 @@ func setStalled(isStalled bool) step {
 	return func(ctx context.Context, s *site) error {
 		s.backends[0].isStalled.Store(isStalled)
 
-		command := s.program.schedulerCommand(isStalled)
+		command := s.program.schedulerCommand(s.service, isStalled)
 		_, err := vms.Shell(ctx, s.Directors[vms.D1], command)
 		return err
 	}
@@ -157,7 +167,7 @@ func failOverAndReturn(ctx context.Context, s *site) error {
 		if _, err := vms.Shell(ctx, s.Directors[vms.D1], command); err != nil {
 			return err
 		}
-		return s.AwaitHolder(ctx, holder, service.Addr())
+		return s.AwaitHolder(ctx, holder, s.service.Addr())
 	}
 
 	begin, undo := s.program.failover()
@@ -174,13 +184,26 @@ func reboot(ctx context.Context, s *site) error {
 	if err := d1.Reboot(ctx); err != nil {
 		return err
 	}
-	if moved, err := s.Directors[vms.D2].Has(ctx, service.Addr()); !moved {
+	if moved, err := s.Directors[vms.D2].Has(ctx, s.service.Addr()); !moved {
 		return errors.Join(errors.New("d2 does not have the VIP while d1 boots"), err)
 	}
 	if err := d1.WaitBooted(ctx); err != nil {
 		return err
 	}
-	return s.AwaitHolder(ctx, vms.D1, service.Addr())
+	return s.AwaitHolder(ctx, vms.D1, s.service.Addr())
+}
+
+// pauseFor returns when d1 has the VIP again.
+func pauseFor(length time.Duration) step {
+	return func(ctx context.Context, s *site) error {
+		if err := s.Directors[vms.D1].Pause(ctx, length); err != nil {
+			return err
+		}
+
+		// For a moment, d1 still has the VIP from before the pause.
+		time.Sleep(2 * advertInterval)
+		return s.AwaitHolder(ctx, vms.D1, s.service.Addr())
+	}
 }
 
 // cutPower cuts the cable first, because that takes effect at a precise time.

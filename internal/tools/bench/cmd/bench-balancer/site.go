@@ -4,30 +4,27 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/traffic"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench/vms"
 )
 
-// service is the virtual server of both configurations.
-var service = netip.MustParseAddrPort("192.0.2.100:80")
-
-// site is a pair of directors with one program, and two backends for direct routing.
+// site is a pair of directors with one program, and two backends.
 type site struct {
 	*vms.Site
+	setup
 	program  program
 	backends []*backend
 }
 
 // newSite returns a site on which the program is installed. The caller must call close.
-func newSite(ctx context.Context, p program) (*site, error) {
+func newSite(ctx context.Context, p program, how setup) (*site, error) {
 	booted, err := vms.Boot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s := &site{Site: booted, program: p}
+	s := &site{Site: booted, setup: how, program: p}
 	if err := s.populate(ctx); err != nil {
 		return nil, errors.Join(err, s.close())
 	}
@@ -40,13 +37,13 @@ func (s *site) populate(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		b := &backend{host: host}
+		b := &backend{setup: s.setup, host: host}
 		s.backends = append(s.backends, b)
-		if err := errors.Join(b.addVIP(), b.start(ctx)); err != nil {
+		if err := errors.Join(b.receiveClients(ctx), b.start(ctx)); err != nil {
 			return err
 		}
 	}
-	return s.program.install(ctx, s.Site)
+	return s.program.install(ctx, s)
 }
 
 func (s *site) close() (err error) {
@@ -67,12 +64,12 @@ func (s *site) logs(ctx context.Context) (text string) {
 
 // awaitNormal returns when only d1 has the VIP, and both directors send clients to both backends.
 func (s *site) awaitNormal(ctx context.Context) error {
-	if err := s.AwaitHolder(ctx, vms.D1, service.Addr()); err != nil {
+	if err := s.AwaitHolder(ctx, vms.D1, s.service.Addr()); err != nil {
 		return err
 	}
 	return vms.Await(ctx, func() error {
 		for _, d := range s.Directors {
-			script := fmt.Sprintf(`ipvsadm -Ln -t %s | awk '/Route/ && $4 > 0 { n++ } END { exit n != %d }'`, service, len(s.backends))
+			script := fmt.Sprintf(`ipvsadm -Ln -t '%s' | awk '/Route|Masq/ && $4 > 0 { n++ } END { exit n != %d }'`, s.service, len(s.backends))
 			if _, err := vms.Shell(ctx, d, script); err != nil {
 				return fmt.Errorf("%s does not use every backend: %w", d.Name(), err)
 			}
@@ -87,7 +84,7 @@ func (s *site) servedBy(ctx context.Context, backends int) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 
-	responses, err := traffic.Ask(ctx, s.Client, service, sample)
+	responses, err := traffic.Ask(ctx, s.Client, s.service, sample)
 	if err == nil && len(responses) != backends {
 		return fmt.Errorf("the responses by backend are %v, want %d backends", responses, backends)
 	}

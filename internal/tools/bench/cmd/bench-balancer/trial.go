@@ -79,15 +79,15 @@ func (s *site) try(ctx context.Context, w row) (o outcome, err error) {
 // observe runs the clients during the row's control and its fault.
 func (s *site) observe(ctx context.Context, w row) (o outcome, err error) {
 	c := cmp.Or(w.clients, steadyClients)
-	probe := traffic.NewProbe(s.Client, service, c.interval)
-	probe.Patience, probe.FollowsLosses = c.timeout, w.loss == noRequest
-	var lasting connections
+	probe := traffic.NewProbe(s.Client, s.service, c.interval)
+	probe.Patience, probe.FollowsLosses = c.timeout, w.loss == noRequest || w.loss == onlyTime
+	lasting := connections{service: s.service}
 	var faultAt time.Time
 
 	running, stop := context.WithCancel(ctx)
 	group, running := errgroup.WithContext(running)
 	group.Go(func() error { return probe.Run(running) })
-	if w.loss == someTraffic || w.loss == noConnection {
+	if w.loss == someTraffic || w.loss == noConnection || w.loss == onlyTime {
 		group.Go(func() error { return lasting.run(running, s.Client) })
 	}
 	group.Go(func() error {

@@ -1,5 +1,5 @@
 // Command bench-overload gives a pair of agents more connections than they can copy, and measures their memory, their
-// adverts and their status. It exits with status 1 if a bound is missed.
+// adverts and their status. It exits with status 1 if a bound is missed. It also finds the rate at which they fall behind.
 //
 // A small host cannot forward that many, so the benchmark sends the sync messages in place of the active director's kernel.
 // The agents keep their IPVS tables in memory, and find no conntrack entries.
@@ -13,6 +13,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab"
 	"github.com/lvs-director/terraform-provider-lvs/internal/tools/bench"
 )
@@ -22,7 +23,10 @@ func main() { bench.Main("bench-overload", run) }
 func run(ctx context.Context) (status int, err error) {
 	agent := flag.String("agent", filepath.Join("bin", "lvs-agent-memoryipvs"), "the agent's program")
 	duration := flag.Duration("duration", 30*time.Second, "how long the overload lasts")
-	parts := bench.PartsFlag("overload", []string{"sync", "api"}, []string{"sync", "api"})
+	master, _ := ipvs.LoopbackDaemons()
+	length := flag.Int("max-length", int(master.MaxLength), "the size of the kernel's messages for sync over the API, in bytes")
+	known := []string{"sync", "api", "limit"}
+	parts := bench.PartsFlag("overload", known, known)
 	flag.Parse()
 
 	wanted, err := parts.Wanted()
@@ -44,7 +48,10 @@ func run(ctx context.Context) (status int, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
 	return parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) (err error) {
-		p := pair{derived: part == "api"}
+		p := pair{derived: part != "sync", direct: part == "limit", maxLength: *length}
+		if !p.derived {
+			p.maxLength = multicastLength
+		}
 		if p.Pair, err = bench.NewPair(ctx, program, dir); err != nil {
 			return err
 		}
@@ -52,6 +59,9 @@ func run(ctx context.Context) (status int, err error) {
 
 		if err := p.start(ctx); err != nil {
 			return err
+		}
+		if part == "limit" {
+			return p.findLimit(ctx, r)
 		}
 		return p.measure(ctx, r, *duration)
 	})

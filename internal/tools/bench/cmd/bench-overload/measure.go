@@ -36,7 +36,7 @@ func (p pair) measure(ctx context.Context, r *bench.Report, duration time.Durati
 	var connections int
 	var reported time.Duration
 	tasks.Go(func() (err error) {
-		connections, err = p.flood(flooding)
+		connections, err = p.flood(flooding, func(n int) int { return n })
 		return err
 	})
 	tasks.Go(func() (err error) {

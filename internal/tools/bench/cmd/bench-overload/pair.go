@@ -25,6 +25,8 @@ import (
 const (
 	advertInterval = 100 * time.Millisecond
 	port           = 80
+	// These sizes are in bytes. multicastLength is the kernel's default on Ethernet.
+	headerSize, recordSize, multicastLength = 8, 36, 1472
 )
 
 var vip, server = netip.MustParseAddr("198.18.1.1"), netip.MustParseAddr("198.18.0.21")
@@ -34,6 +36,10 @@ type pair struct {
 	*fixture.Pair
 	// derived makes the sync take the API instead of multicast.
 	derived bool
+	// direct replaces source NAT by direct routing, whose records cost the least.
+	direct bool
+	// maxLength is the size of the kernel's messages.
+	maxLength int
 }
 
 func (p pair) start(ctx context.Context) error {
@@ -61,11 +67,16 @@ func (p pair) configure(ctx context.Context, d, partner *director.Director, prio
 		sync = ""
 	}
 
+	method := `"nat","source_nat":{}`
+	if p.direct {
+		method = `"dr"`
+	}
+
 	for _, put := range [][2]string{
 		{"ipvs-settings", `{"sysctls":{"ip_forward":true}` + sync + `}`},
 		{"virtual-servers/web", fmt.Sprintf(
-			`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":"nat","source_nat":{},"health_check":{"tcp":{}},`+
-				`"recommended":%t}`, vip, port, p.derived)},
+			`{"address":"%s","port":%d,"scheduler":"rr","forwarding_method":%s,"health_check":{"tcp":{}},`+
+				`"recommended":%t}`, vip, port, method, p.derived)},
 		{fmt.Sprintf("virtual-servers/web/real-servers/%s:%d", server, port), `{"weight":1}`},
 		{"vrrp-instances/web", fmt.Sprintf(
 			`{"interface":"eth0","virtual_router_id":1,"priority":%d,"advertisement_interval":"%s","virtual_addresses":["%s/16"]}`,
@@ -93,8 +104,8 @@ func (p pair) countBehind(ctx context.Context) (behind int, _ error) {
 	return behind, nil
 }
 
-// flood reports new connections from D1 as fast as it can, until the context is done.
-func (p pair) flood(ctx context.Context) (connections int, err error) {
+// flood reports connections from D1 until the context is done. next returns the number of the nth one, and may delay it.
+func (p pair) flood(ctx context.Context, next func(n int) int) (connections int, err error) {
 	var from *net.UDPAddr
 	to, syncID := &net.UDPAddr{IP: net.IPv4(224, 0, 0, 81), Port: 8848}, byte(0)
 	if p.derived {
@@ -118,11 +129,11 @@ func (p pair) flood(ctx context.Context) (connections int, err error) {
 		return 0, err
 	}
 
-	const perMessage = 40
+	perMessage := byte((p.maxLength - headerSize) / recordSize)
 	for m := []byte(nil); ctx.Err() == nil && err == nil; {
 		m = append(m[:0], 0, syncID, 0, 0, perMessage, 1, 0, 0)
 		for range perMessage {
-			m = appendRecord(m, connections)
+			m = appendRecord(m, next(connections))
 			connections++
 		}
 
@@ -134,9 +145,9 @@ func (p pair) flood(ctx context.Context) (connections int, err error) {
 
 // appendRecord appends the sync record of the nth established connection.
 func appendRecord(m []byte, n int) []byte {
-	const size, flagsOfNAT, established, noMark, timeoutSeconds = 36, 0, 1, 0, 900
+	const flagsOfNAT, established, noMark, timeoutSeconds = 0, 1, 0, 900
 
-	m = append(m, 0, unix.IPPROTO_TCP, 0, size)
+	m = append(m, 0, unix.IPPROTO_TCP, 0, recordSize)
 	m = binary.BigEndian.AppendUint32(m, flagsOfNAT)
 	for _, field := range []uint16{established, 1024 + uint16(n>>24), port, port} {
 		m = binary.BigEndian.AppendUint16(m, field)
