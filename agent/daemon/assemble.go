@@ -240,6 +240,8 @@ func (a *assembler) assembleVRRP() {
 		FailsInRestart: s.Checker.FailsInRestart,
 		WasFailedOver:  s.Failovers.Has,
 
+		LeavesAfterPause: func(instance string) bool { return s.Learner.HasPeers() && a.applier.OnlyBalances(instance) },
+
 		OnAcquiring: s.Acquiring,
 		OnReleasing: s.Releasing,
 

@@ -33,6 +33,8 @@ type connection struct {
 	server string
 	// via is where a witness sends its packets, or nil.
 	via *director
+	// accepted receives the connection if a server responds to a SYN that a paused director has held.
+	accepted chan *connection
 
 	// acceptor is the host whose own program has accepted the connection, or nil.
 	acceptor *host
@@ -50,10 +52,11 @@ func (w *world) ConnectAsStranger(port uint16, endpoints ...netip.AddrPort) (mod
 }
 
 func (w *world) connectFrom(from netip.AddrPort, endpoints ...netip.AddrPort) (_ model.Connection, err error) {
+	accepted := make(chan *connection, 1)
 	for wait := time.Second; wait <= 2*time.Second; wait *= 2 {
 		var silent []netip.AddrPort
 		for _, endpoint := range endpoints {
-			c := &connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: from, Virtual: endpoint}}
+			c := &connection{world: w, key: memsync.Key{Protocol: spec.TCP, Client: from, Virtual: endpoint}, accepted: accepted}
 			var failure error
 			if c.server, failure = c.send(syn); failure == nil {
 				return c, nil
@@ -65,7 +68,12 @@ func (w *world) connectFrom(from netip.AddrPort, endpoints ...netip.AddrPort) (_
 		if endpoints = silent; silent == nil {
 			break
 		}
-		time.Sleep(wait)
+
+		select {
+		case c := <-accepted:
+			return c, nil
+		case <-time.After(wait):
+		}
 	}
 	return nil, err
 }
@@ -123,6 +131,8 @@ func (c *connection) send(kind segment) (string, error) {
 	switch {
 	case h == nil:
 		return "", dropped(vip.String() + " leads to no running director")
+	case h.director.paused.Load():
+		return "", h.director.enqueue(c, kind)
 	case !h.director.exchangesOn(lan):
 		return "", dropped("the link of " + h.director.name + " works in only one direction")
 	case c.via == nil && h.director.has(edit.LosesRouter):

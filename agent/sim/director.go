@@ -74,6 +74,9 @@ type director struct {
 	// stalls makes the proxy respond to nothing. closedPort, if set, refuses the checks of one local port.
 	stalls     atomic.Bool
 	closedPort atomic.Int32
+	// queuedSYNs have arrived since the director was paused. world.forwarding guards them.
+	paused     atomic.Bool
+	queuedSYNs []*connection
 	// rules is nil without a firewall.
 	rules atomic.Pointer[firewall.Host]
 }

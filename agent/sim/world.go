@@ -218,9 +218,9 @@ func (w *world) isReachable(a netip.Addr) bool {
 	for _, d := range w.directors {
 		switch a {
 		case d.api().Addr():
-			return d.online() && !d.has(edit.APIDown)
+			return d.online() && !d.has(edit.APIDown) && !d.paused.Load()
 		case d.caller():
-			return d.online()
+			return d.online() && !d.paused.Load()
 		case model.HostAddress(d.number):
 			return d.exchangesOn(lan) && !d.isolated.Load() && !d.has(edit.CutOff)
 		}

@@ -42,6 +42,9 @@ type Config struct {
 	Fence func(spec.VRRPInstance) string
 	// MayFence reports whether a Fence may end a split brain of an instance, so that the election waits for it.
 	MayFence func(spec.VRRPInstance) bool
+	// LeavesAfterPause reports whether another director continues all connections of an instance and its sync group. A successor
+	// then keeps the VIPs when this director returns from a pause, until a planned move.
+	LeavesAfterPause func(instance string) bool
 	// StartupHold is how long an instance waits for the health of the virtual servers on its addresses before it
 	// becomes active.
 	StartupHold time.Duration

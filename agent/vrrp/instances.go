@@ -166,7 +166,7 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 			}
 		}
 
-		in := e.inputFor(inst, f)
+		in := e.inputFor(name, inst, f)
 		if e.filterErr != nil && in.fault == "" && inst.spec.DropsPacketsToVIPs() {
 			in.fault = e.filterErr.Error()
 		}
@@ -200,8 +200,8 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 }
 
 // inputFor computes an instance's input from the current state of its interface.
-func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
-	inst.polled = e.readPolledState(inst)
+func (e *Engine) inputFor(name string, inst *instance, f interfaceFacts) instanceInput {
+	inst.polled = e.readPolledState(name, inst)
 
 	in := instanceInput{
 		params: election.Parameters{
@@ -215,6 +215,8 @@ func (e *Engine) inputFor(inst *instance, f interfaceFacts) instanceInput {
 			DropsForFault: dropsForFault(inst.spec),
 			Partners:      inst.polled.partners,
 			MayBeFenced:   inst.polled.mayBeFenced,
+
+			LeavesAfterPause: inst.polled.leavesAfterPause,
 		},
 		addresses:   inst.spec.VirtualAddresses,
 		placedVIPs:  placeVIPs(inst.spec),

@@ -62,15 +62,24 @@ func (r *virtualRouter) rivalryEnded() logEntry {
 	return logEntry{events: []spec.Event{e}}
 }
 
+// silencePrecision is the unit of advertisement intervals.
+const silencePrecision = 10 * time.Millisecond
+
 // stateChanged returns the event for a change of state.
 func (r *virtualRouter) stateChanged(from spec.InstanceState) spec.Event {
 	now := r.state.Load()
+
+	reason := now.Reason
+	if silence := r.machine.SilentFor(); silence > 0 && now.State != spec.InstanceFault {
+		reason = "the director was silent for " + silence.Round(silencePrecision).String()
+	}
+
 	return spec.Event{
 		Type:   spec.EventStateChanged,
 		Time:   now.Since,
 		Kind:   spec.KindVRRPInstance,
 		Name:   r.name(),
-		Reason: now.Reason,
+		Reason: reason,
 		State: &spec.StateChange{
 			From:              string(from),
 			To:                string(now.State),

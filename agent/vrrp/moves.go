@@ -20,18 +20,20 @@ type Move struct {
 	Peer netip.Addr
 	// Requested means that the addresses leave because of Engine.Failover.
 	Requested bool
+	// Silence is for how long the predecessor has sent no advert, if that causes the arrival. Otherwise it is 0.
+	Silence time.Duration
 }
 
 // lastPeer is the sender of the latest advert.
 type lastPeer struct {
 	source netip.Addr
-	// aliveUntil precedes any takeover that the sender's silence causes.
-	aliveUntil time.Duration
+	// at is the time of that advert. aliveUntil precedes any takeover that the sender's silence causes.
+	at, aliveUntil time.Duration
 }
 
 func (p *lastPeer) observe(now time.Duration, ev election.Event) {
 	if a, isAdvert := ev.(election.Advert); isAdvert {
-		*p = lastPeer{source: a.Source, aliveUntil: now + 2*a.Interval + a.Interval/2}
+		*p = lastPeer{source: a.Source, at: now, aliveUntil: now + 2*a.Interval + a.Interval/2}
 	}
 }
 

@@ -34,6 +34,8 @@ func Standalone(h Host, n Network) Config {
 		HasPartners:    func() bool { return false },
 		PartnerCount:   func() int { return 0 },
 
+		LeavesAfterPause: func(string) bool { return false },
+
 		Changed:      func() {},
 		OnElected:    func() {},
 		OnPriority:   func() {},

@@ -74,20 +74,23 @@ func (e *Engine) needsPolling() bool {
 type polledState struct {
 	results                 []TrackResult
 	restarting, mayBeFenced bool
+	leavesAfterPause        bool
 	partners                int
 }
 
 func (s polledState) equal(other polledState) bool {
 	sameTrackers := slices.Equal(s.results, other.results) && s.restarting == other.restarting && s.mayBeFenced == other.mayBeFenced
-	return sameTrackers && s.partners == other.partners
+	return sameTrackers && s.partners == other.partners && s.leavesAfterPause == other.leavesAfterPause
 }
 
-func (e *Engine) readPolledState(inst *instance) polledState {
+func (e *Engine) readPolledState(name string, inst *instance) polledState {
 	return polledState{
 		restarting:  e.awaitsRestart(inst.spec),
 		mayBeFenced: e.MayFence(inst.spec),
 		partners:    e.PartnerCount(),
 		results:     e.trackResults(inst),
+
+		leavesAfterPause: e.LeavesAfterPause(name),
 	}
 }
 
@@ -102,8 +105,8 @@ func (e *Engine) polledStateHasChanged() bool {
 		return false
 	}
 
-	for _, inst := range e.instances {
-		if !e.readPolledState(inst).equal(inst.polled) {
+	for name, inst := range e.instances {
+		if !e.readPolledState(name, inst).equal(inst.polled) {
 			return true
 		}
 	}

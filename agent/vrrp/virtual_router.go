@@ -177,6 +177,10 @@ func (r *virtualRouter) stepMachine(l *eventLoop, now time.Duration, ev election
 	r.lastPeer.observe(now, ev)
 
 	actions := r.machine.Step(now, r.markPlanned(now, ev))
+	if r.machine.SilentFor() > 0 {
+		r.resigning = "" // no Yield is the cause
+	}
+
 	for _, action := range actions {
 		switch action := action.(type) {
 		case election.SendAdvert:

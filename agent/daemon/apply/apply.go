@@ -65,14 +65,24 @@ func New(s *system.System) *Applier {
 	return a
 }
 
-// runningState has an index of its real servers, which is built on first use.
+// runningState has what connection sync looks up in it, which is computed on first use.
 type runningState struct {
 	derivedState
-	servers func() connsync.Servers
+	servers       func() connsync.Servers
+	onlyBalancing func() map[string]bool
 }
 
 func (a *Applier) publish(d derivedState) {
-	a.running.Store(&runningState{d, sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(connsync.SyncedPart(d.Desired)) })})
+	a.running.Store(&runningState{
+		derivedState:  d,
+		servers:       sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(connsync.SyncedPart(d.Desired)) }),
+		onlyBalancing: sync.OnceValue(func() map[string]bool { return connsync.OnlyBalancing(d.Desired, d.facts) }),
+	})
+}
+
+// OnlyBalances reports whether a running VRRP instance is among connsync.OnlyBalancing.
+func (a *Applier) OnlyBalances(instance string) bool {
+	return a.running.Load().onlyBalancing()[instance]
 }
 
 // Running returns the state that the components implement.

@@ -14,6 +14,9 @@ func (s *System) Acquiring(moves []vrrp.Move) {
 	all := make([]drain.Move, len(moves))
 	for i, m := range moves {
 		all[i] = drainMove(m)
+		if m.Silence > 0 {
+			s.Learner.NoteTakeover(m.Silence)
+		}
 	}
 	s.Drains.Acquiring(all)
 }

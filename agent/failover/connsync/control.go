@@ -36,6 +36,10 @@ const (
 	portsMissing
 	// serversEnded announces that the sender has ended the connections of the servers in its records.
 	serversEnded
+	// tookOver announces that the sender has taken over from a silent director. It is repeated with each hello.
+	tookOver
+	// handshakes responds to tookOver with the records of the sender's half-open connections.
+	handshakes
 )
 
 // endOfCache is the next slot after the last record.

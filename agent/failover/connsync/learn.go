@@ -42,11 +42,26 @@ func (s *session) seed(ctx context.Context) {
 
 // readTable caches the kernel's connections that are missing, and calls added for each.
 func (s *session) readTable(ctx context.Context, added func(conntable.Entry, record)) {
+	isWhole := s.visitTable(ctx, func(e conntable.Entry, r record) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if !s.cache.knows(r) {
+			s.cache.observe(r, Sent, s.now())
+			added(e, r)
+		}
+	})
+
+	if !isWhole {
+		s.Log.Info("the connection table is too large to read; idle connections in the rest of it are known only to other directors")
+	}
+}
+
+// visitTable calls visit for each of the kernel's connections to a configured server, for up to seedTimeout.
+func (s *session) visitTable(ctx context.Context, visit func(conntable.Entry, record)) (isWhole bool) {
 	servers, began := s.Servers(), time.Now()
 	for e := range s.Table {
 		if time.Since(began) > seedTimeout || ctx.Err() != nil {
-			s.Log.Info("the connection table is too large to read; idle connections in the rest of it are known only to other directors")
-			break
+			return false
 		}
 
 		protocol := protocols[e.Protocol]
@@ -54,17 +69,11 @@ func (s *session) readTable(ctx context.Context, added func(conntable.Entry, rec
 
 		// A sync record has one address family for all of its addresses.
 		sameFamily := e.Client.Addr().Is4() == e.Server.Addr().Is4()
-		if !found || protocol == 0 || !sameFamily {
-			continue
+		if found && protocol != 0 && sameFamily {
+			visit(e, recordOf(e, to))
 		}
-
-		s.mu.Lock()
-		if r := recordOf(e, to); !s.cache.knows(r) {
-			s.cache.observe(r, Sent, s.now())
-			added(e, r)
-		}
-		s.mu.Unlock()
 	}
+	return true
 }
 
 // learn fetches the connections of each peer that is due, until the context is done. The kernel must be prepared.

@@ -135,8 +135,13 @@ func (s *session) announceMove() {
 }
 
 // noteMove starts or extends this director's assistance with a move. The caller must hold s.mu.
-func (s *session) noteMove() {
-	s.move.assistUntil = time.Now().Add(Discovery)
+func (s *session) noteMove() { s.assistFor(Discovery) }
+
+// assistFor never shortens the assistance. The caller must hold s.mu.
+func (s *session) assistFor(d time.Duration) {
+	if time.Until(s.move.assistUntil) < d {
+		s.move.assistUntil = time.Now().Add(d)
+	}
 	goroutine.Wake(s.move.begun)
 }
 

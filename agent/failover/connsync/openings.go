@@ -34,8 +34,10 @@ func (o Opening) records() (replacing, adding record) {
 	adding = recordOf(conntable.Entry{
 		Protocol: "TCP", State: "SYN_RECV", Client: o.Client, Virtual: o.Virtual, Expires: openingLasts,
 	}, o.Destination)
-	return adding.withFlags(adding.uint32At(flagsAt) &^ flagInactive), adding
+	return adding.activated(), adding
 }
+
+func (r record) activated() record { return r.withFlags(r.uint32At(flagsAt) &^ flagInactive) }
 
 // synOffsets are where a client's IP header can be in a packet: at the start, or inside IP-in-IP, GRE or GUE.
 var synOffsets = []int{0, 20, 24, 28, 32, 40, 44, 48, 52, 60}

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -107,6 +108,43 @@ func RemoteServices(d spec.Desired, own []netip.Addr) (services []netip.AddrPort
 	}
 
 	return services
+}
+
+// OnlyBalancing returns the VRRP instances whose connections another director can continue: their sync group has virtual servers, all
+// of which are synced and end on other hosts, and it shows no sign of a service on the directors.
+func OnlyBalancing(d spec.Desired, facts recommended.Facts) map[string]bool {
+	synced := SyncedPart(d).VirtualServers
+	balanced, tiedToHost := map[netip.Addr]bool{}, map[netip.Addr]bool{}
+	for name, v := range d.VirtualServers {
+		_, isSynced := synced[name]
+		if isSynced && !mayBeLocal(d, name, facts.Addresses) {
+			balanced[v.Address] = true
+		} else if v.TracksConnections() {
+			tiedToHost[v.Address] = true
+		}
+	}
+
+	// A firewall mark has no address, and may match any VIP.
+	if tiedToHost[netip.Addr{}] {
+		return nil
+	}
+
+	all := map[string]bool{}
+	for name := range d.VRRPInstances {
+		group := d.GroupOf(name)
+		service := recommended.LocalServiceOf(d, group, facts)
+
+		balances, needsHost := false, service.Tracked || service.Undecided
+		for _, member := range group {
+			v := d.VRRPInstances[member]
+			needsHost = needsHost || len(v.ServicePorts) > 0
+			for _, vip := range v.VIPs() {
+				balances, needsHost = balances || balanced[vip], needsHost || tiedToHost[vip]
+			}
+		}
+		all[name] = balances && !needsHost
+	}
+	return all
 }
 
 // mayBeLocal reports whether a socket of this host may receive the packets of a service.

@@ -92,9 +92,9 @@ type session struct {
 	cache    *cache
 	peers    map[peerID]*peer
 	sequence uint32
-	// greeted is when the last hello was sent out of turn.
-	greeted time.Time
-	seeded  bool
+	// greeted is when the last hello was sent out of turn, and heard when the last one of any peer arrived.
+	greeted, heard time.Time
+	seeded         bool
 	// early has the connections that were reported before the kernel was prepared for them. It is nil once it has them.
 	early map[key]struct{}
 	// learned is set once this director has the connections of a peer.
@@ -102,6 +102,7 @@ type session struct {
 	// incoming and outgoing are the hellos that the firewall has dropped in a row.
 	incoming, outgoing drops
 	move               moveState
+	takeover           takeover
 	translations       translations
 	requests           requests
 	overload           overload
@@ -155,6 +156,7 @@ func newSession(c Config, n Network, syncID uint8, services *services) *session 
 		peers:        map[peerID]*peer{},
 		early:        map[key]struct{}{},
 		move:         moveState{begun: make(chan struct{}, 1)},
+		takeover:     takeover{asked: make(chan struct{}, 1), offered: make(chan []byte, maxOffers)},
 		requests:     requests{wake: make(chan struct{}, 1)},
 		translations: translations{waiting: newQueue(), copying: newQueue(), wake: make(chan struct{}, 1)},
 	}
@@ -201,6 +203,8 @@ func (s *session) run(ctx context.Context) error {
 	tasks.Go(func() { s.restoreServers(ctx) })
 	tasks.Go(func() { s.replaceTemplates(ctx) })
 	tasks.Go(func() { s.watchInherited(ctx) })
+	tasks.Go(func() { s.offerHandshakes(ctx) })
+	tasks.Go(func() { s.adoptHandshakes(ctx) })
 	tasks.Go(func() {
 		defer stopListening()
 		s.assist(ctx)
@@ -229,12 +233,13 @@ func (s *session) tick() error {
 		s.cache.expire(s.now())
 		maps.DeleteFunc(s.peers, func(_ peerID, p *peer) bool { return !p.isAlive() && !p.isDue() })
 	}
-	if !s.isLearning() && s.overload.recovering == 0 {
+	if !s.isLearning() && s.overload.recovering == 0 && !s.takeover.isRecent() {
 		s.cache.endLearning()
 	}
 
 	s.watchOverload()
 	s.announceMove()
+	s.announceTakeover()
 	err := s.sendHello()
 	if errors.Is(err, syscall.EPERM) {
 		s.outgoing.add()
@@ -327,6 +332,10 @@ func (s *session) handleControl(c control) {
 		s.fallBehind(receiving)
 	case c.kind == serversEnded:
 		s.noteEnded(c)
+	case c.kind == tookOver:
+		s.noteSuccessor()
+	case c.kind == handshakes:
+		s.noteHandshakes(c)
 	case c.to != s.id || s.peers[c.from] == nil:
 		// Requests and chunks count only if a known peer addresses them to this director.
 	case c.kind == request:
@@ -353,7 +362,7 @@ func (s *session) handleHello(c control) {
 		p = &peer{}
 		s.peers[c.from] = p
 	}
-	p.lastHello = time.Now()
+	p.lastHello, s.heard = time.Now(), time.Now()
 	p.sequence = c.first
 	if c.kind != helloBehind {
 		p.behindSince = time.Time{}

@@ -17,7 +17,7 @@ import (
 //	initialize, fault -> active      Startup of an owner that is not held back, or after Resume
 //	backup            -> active      the deadline, unless the router has to wait; GroupActivate
 //	active            -> backup      an advert of a better router, GroupYield, or a suspension
-//	active            -> initialize  Failover, Yield or GracefulShutdown; the router awaits a successor
+//	active            -> initialize  Failover, Yield, GracefulShutdown or a pause; the router awaits a successor
 //	any               -> initialize  Shutdown
 //	any               -> fault       Fault
 //
@@ -90,7 +90,9 @@ type Machine struct {
 	nextExtraAdvert, nextAnnouncement time.Duration
 	announcementDue                   bool
 
-	actions []Action
+	// actions and silentFor are the results of the last Step.
+	actions   []Action
+	silentFor time.Duration
 }
 
 // NewMachine returns a Machine in the initialize state.
@@ -102,15 +104,7 @@ func NewMachine(p Parameters) *Machine {
 func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.actions = m.actions[:0]
 
-	if m.wasSuspended(now) {
-		// Another router has taken over meanwhile, so any event finds a backup. The kernel may have kept responding to ARP
-		// for the VIPs. Priority 0 makes the other router announce them again, and does not preempt it.
-		if m.state == spec.InstanceActive {
-			m.send(packet.PriorityStop)
-		}
-		m.toBackup(now, m.activeInterval)
-	}
-
+	m.noticePause(now)
 	m.listen(now)
 
 	switch ev := ev.(type) {
@@ -174,18 +168,6 @@ func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.listen(now) // the event may have changed the state or the parameters
 	m.resumePreemption(now)
 	return m.actions
-}
-
-// wasSuspended reports whether the deadline passed longer ago than Active_Down_Interval. Load does not explain that: the
-// process or the host was stopped, and the others have elected another router.
-func (m *Machine) wasSuspended(now time.Duration) bool {
-	// A router that is shutting down must not rejoin the election as a backup.
-	shuttingDown := m.state == spec.InstanceInitialize && !m.failingOver
-	if !m.pending || shuttingDown {
-		return false
-	}
-
-	return now-m.deadline > m.params.ActiveDownInterval(m.activeInterval)
 }
 
 // startup implements §6.4.1.

@@ -41,6 +41,9 @@ type Parameters struct {
 	Deaf bool
 	// MayBeFenced means that a second active router can lead to a Fault of either one. See Standoff.
 	MayBeFenced bool
+	// LeavesAfterPause means that a successor continues this router's connections, and has newer ones. So the addresses stay
+	// there after even the shortest pause that allows a takeover.
+	LeavesAfterPause bool
 	// Grouped means that the instance is in a sync group, so only GroupActivate makes it active.
 	Grouped bool
 	// TieDelay is how long a router stays active alongside another one of equal priority and greater address. It is 0

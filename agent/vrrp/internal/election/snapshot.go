@@ -52,6 +52,7 @@ type MachineState struct {
 	Partners         int                `json:"partners,omitzero"`
 	MayBeFenced      bool               `json:"may_be_fenced,omitzero"`
 	DropsForFault    bool               `json:"drops_for_fault,omitzero"`
+	LeavesAfterPause bool               `json:"leaves_after_pause,omitzero"`
 	Standoff         Standoff           `json:"standoff,omitzero"`
 }
 
@@ -102,6 +103,7 @@ func (m *Machine) Snapshot() MachineState {
 		Partners:         p.Partners,
 		MayBeFenced:      p.MayBeFenced,
 		DropsForFault:    p.DropsForFault,
+		LeavesAfterPause: p.LeavesAfterPause,
 		Standoff:         m.standoff,
 	}
 }
@@ -110,24 +112,25 @@ func (m *Machine) Snapshot() MachineState {
 func RestoreMachine(s MachineState) *Machine {
 	return &Machine{
 		params: Parameters{
-			Version:       s.Version,
-			Primary:       s.Primary,
-			Priority:      s.Priority,
-			Interval:      s.Interval.Std(),
-			Preempt:       s.Preempt,
-			PreemptDelay:  s.PreemptDelay.Std(),
-			Hold:          s.Hold,
-			Grouped:       s.Grouped,
-			TieDelay:      s.TieDelay.Std(),
-			NeedsPermit:   s.NeedsPermit,
-			Restarting:    s.Restarting,
-			FastPreempt:   s.FastPreempt,
-			Unheard:       s.Unheard,
-			Listening:     s.Listening,
-			Partners:      s.Partners,
-			Deaf:          s.Deaf,
-			MayBeFenced:   s.MayBeFenced,
-			DropsForFault: s.DropsForFault,
+			Version:          s.Version,
+			Primary:          s.Primary,
+			Priority:         s.Priority,
+			Interval:         s.Interval.Std(),
+			Preempt:          s.Preempt,
+			PreemptDelay:     s.PreemptDelay.Std(),
+			Hold:             s.Hold,
+			Grouped:          s.Grouped,
+			TieDelay:         s.TieDelay.Std(),
+			NeedsPermit:      s.NeedsPermit,
+			Restarting:       s.Restarting,
+			FastPreempt:      s.FastPreempt,
+			Unheard:          s.Unheard,
+			Listening:        s.Listening,
+			Partners:         s.Partners,
+			Deaf:             s.Deaf,
+			MayBeFenced:      s.MayBeFenced,
+			DropsForFault:    s.DropsForFault,
+			LeavesAfterPause: s.LeavesAfterPause,
 		},
 		state:            s.State,
 		activeInterval:   s.ActiveInterval.Std(),

@@ -33,7 +33,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 			Listening:    true,
 			Partners:     2,
 			MayBeFenced:  true, DropsForFault: true,
-			TieDelay: 30 * time.Millisecond,
+			TieDelay: 30 * time.Millisecond, LeavesAfterPause: true,
 		},
 		state:            spec.InstanceBackup,
 		activeInterval:   40950 * time.Millisecond,
@@ -62,7 +62,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 		nextAnnouncement: at + 5,
 		announcementDue:  true,
 	}
-	omitted := map[string]bool{"actions": true, "vacancy": true, "silence": true}
+	omitted := map[string]bool{"actions": true, "silentFor": true, "vacancy": true, "silence": true}
 	fields := reflect.ValueOf(m).Elem()
 	for i := range fields.NumField() {
 		if name := fields.Type().Field(i).Name; fields.Field(i).IsZero() && !omitted[name] {

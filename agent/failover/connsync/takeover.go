@@ -1,0 +1,148 @@
+package connsync
+
+import (
+	"bytes"
+	"context"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
+)
+
+// A director that falls silent may only be paused. When it wakes, its kernel forwards the SYNs that were queued for it, and their
+// clients' next packets reach the successor. So the successor resets no unknown connection for a while, as in a planned move, and asks
+// for the half-open ones.
+const (
+	// takeoverGrace outlasts the 4 s within which a client repeats a SYN that it has sent before the takeover. After that, the
+	// successor has the connection itself.
+	takeoverGrace = 5 * time.Second
+	// maxOffers is the number of messages with handshakes that may wait. The next hello asks for them again.
+	maxOffers = 256
+)
+
+// takeover is the state of both sides. session.mu guards it.
+type takeover struct {
+	graceEnds time.Time
+	// asked wakes offerHandshakes, and offered has the records for adoptHandshakes.
+	asked   chan struct{}
+	offered chan []byte
+}
+
+func (t *takeover) isRecent() bool { return time.Now().Before(t.graceEnds) }
+
+// HasPeers reports whether this director receives the hellos of another one.
+func (l *Learner) HasPeers() bool {
+	s := l.currentSession()
+	return s != nil && !s.state().Alone
+}
+
+// NoteTakeover reports that this director takes over from one that has been silent for some time. It does not block.
+func (l *Learner) NoteTakeover(silence time.Duration) {
+	if s := l.currentSession(); s != nil {
+		s.noteTakeover(silence)
+	}
+}
+
+func (s *session) noteTakeover(silence time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	// Without sync, no unknown connection will become known, and its client is better off with a reset.
+	wasSynced := time.Since(s.heard) < silence+Discovery
+	if !wasSynced {
+		return
+	}
+
+	begins := !s.takeover.isRecent()
+	s.takeover.graceEnds = time.Now().Add(takeoverGrace)
+	s.assistFor(takeoverGrace)
+	if begins {
+		s.cache.beginLearning() // a half-closed connection leaves the cache, and must still win
+		s.announceTakeover()
+	}
+}
+
+// announceTakeover asks the other directors for their handshakes during the grace. The caller must hold s.mu.
+func (s *session) announceTakeover() {
+	if s.takeover.isRecent() {
+		_ = s.network.Send(control{kind: tookOver, from: s.id}.encode(s.syncID)) // the next tick repeats it
+	}
+}
+
+// noteSuccessor handles a peer's tookOver. Until this director has released the VIPs, it may get packets of the successor's
+// connections. The caller must hold s.mu.
+func (s *session) noteSuccessor() {
+	s.noteMove()
+	goroutine.Wake(s.takeover.asked)
+}
+
+// offerHandshakes sends the half-open connections that this host has forwarded whenever a successor asks, until the context is done.
+// They stay out of the cache, where they would keep the successor's records out.
+func (s *session) offerHandshakes(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.takeover.asked:
+		}
+
+		offer := control{kind: handshakes, from: s.id}
+		flush := func() {
+			if len(offer.records) > 0 {
+				_ = s.network.Send(offer.encode(s.syncID)) // the successor asks again
+				offer.records = offer.records[:0]
+			}
+		}
+
+		s.visitTable(ctx, func(e conntable.Entry, r record) {
+			if !e.Local || !r.isHandshake() {
+				return
+			}
+			if len(offer.records)+len(r) > maxPayload {
+				flush()
+			}
+			offer.records = append(offer.records, r...)
+		})
+		flush()
+	}
+}
+
+// noteHandshakes handles a peer's handshakes. The caller must hold s.mu.
+func (s *session) noteHandshakes(c control) {
+	select {
+	case s.takeover.offered <- bytes.Clone(c.records):
+	default:
+	}
+}
+
+// adoptHandshakes gives the kernel the offered connections that are new here, until the context is done.
+func (s *session) adoptHandshakes(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case offered := <-s.takeover.offered:
+			if err := s.feed(ctx, s.adopt(offered)); err != nil && ctx.Err() == nil {
+				s.Log.Warn("could not take over the half-open connections of a director that was silent", "error", err)
+			}
+		}
+	}
+}
+
+// adopt returns the records to feed for some handshakes. A client that has repeated its SYN keeps the server that this director has
+// chosen. Only during the grace does the cache know all of those clients.
+func (s *session) adopt(offered []byte) (records []record) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.takeover.isRecent() {
+		return nil
+	}
+
+	for r := range recordsIn(offered) {
+		if r.isHandshake() && !s.cache.knows(r) {
+			s.cache.observe(r, Received, s.now())
+			records = append(records, r.activated(), r) // see Opening.records
+		}
+	}
+	return records
+}
