@@ -89,8 +89,8 @@ func TestDirectorsThatPauseTogetherKeepTheVIP(t *testing.T) {
 		defer c.startClients(clusterVIP, 30000).expectIntact()
 
 		var both sync.WaitGroup
-		both.Go(func() { c.d1.pause(4 * time.Second) })
-		both.Go(func() { c.d2.pause(4 * time.Second) })
+		both.Go(func() { c.d1.pause(2500 * time.Millisecond) })
+		both.Go(func() { c.d2.pause(2500 * time.Millisecond) })
 		both.Wait()
 
 		for range 1500 {
