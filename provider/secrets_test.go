@@ -162,7 +162,6 @@ func TestPlanWarnsOfASecretThatChangesWithoutItsVersion(t *testing.T) {
 		"set auth_pass_wo_version = 1": "version = 2\nauth_pass_wo = \"SECRET\"",
 		"set secret_wo_version = 4": `notify = { a = { webhook = {
   url = "http://127.0.0.1:1", secret_wo = "SECRET of twenty-four bytes", secret_wo_version = 3 } } }`,
-		"give the new secret a new ID": `auth_hmac = { active_key = 1, keys = { 1 = { secret_wo = "SECRET of more than thirty-two bytes" } } }`,
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
@@ -183,4 +182,33 @@ func TestPlanWarnsOfASecretThatChangesWithoutItsVersion(t *testing.T) {
 			}
 		})
 	}
+}
+
+// It needs real Terraform, because the provider recognizes a destroy by the command line.
+func TestNewHMACSecretUnderItsOldIDFailsAllButADestroy(t *testing.T) {
+	forksTerraform(t)
+	t.Parallel()
+	directors := newDirectors(t, "d1", "d2")
+	w := newRootModule(t, "")
+	configure := func(key string) {
+		w.write(t, "web.tf", twoMemberInstance(directors, virtualAddressLine+"auth_hmac = { active_key = 1, keys = { 1 = { "+key+" } } }", "", ""))
+	}
+	const leaked, fresh = "the leaked key of more than 32 bytes", "the fresh key of more than 32 bytes"
+
+	configure(`secret_wo = "` + leaked + `"`)
+	w.must(t, "apply", "-auto-approve")
+	w.must(t, "plan", "-detailed-exitcode")
+	configure("")
+	w.must(t, "plan", "-detailed-exitcode")
+
+	// Terraform quotes the line of a diagnostic, so the secret is on another one.
+	w.write(t, "key.tf", `locals { key = "`+fresh+`" }`)
+	configure("secret_wo = local.key")
+	output, exitCode := w.terraform(t, "apply", "-auto-approve")
+	if exitCode != 1 || strings.Contains(output, leaked) || strings.Contains(output, fresh) {
+		t.Errorf("exit status %d, want 1 and no secret:\n%s", exitCode, output)
+	}
+	wantPhrases(t, output, "Error: Unable to Plan VRRP Instance", "On d1 and d2", "give the new secret a new ID", "stored secret stays valid")
+
+	w.mustPrint(t, "1 destroyed", "destroy", "-auto-approve")
 }

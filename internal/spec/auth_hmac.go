@@ -119,6 +119,9 @@ func (a *AuthHMAC) accepts(o *AuthHMAC) bool {
 
 func hmacSecretPointer(id string) string { return pointer("/auth_hmac/keys", id) + "/secret_wo" }
 
+// IsHMACSecret reports whether the JSON pointer of a secret is that of a key in auth_hmac.
+func IsHMACSecret(at string) bool { return strings.HasPrefix(at, "/auth_hmac/keys/") }
+
 // validate never includes a secret in an error.
 func (a *AuthHMAC) validate(errs *FieldErrors) {
 	if a == nil {

@@ -79,7 +79,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 		errs, _ := r.kind.Rules.Check(r.conflicts, r.planned(p.plan))
 		r.addPlanErrors(resp, errs)
 		r.addPlanned(ctx, resp, p.plan)
-		r.warnOfChangedSecrets(ctx, resp, req.Config, p)
+		r.checkSecrets(ctx, resp, req.Config, p)
 		r.planUnchanged(ctx, resp, p)
 	} else {
 		r.planChange(ctx, req, resp, p)
@@ -89,10 +89,13 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	r.planReferences(ctx, resp, p)
 }
 
-// acceptsOutages is also true for a destroy, because that begins with an ordinary plan which is never applied.
-func (r *clusterResource[Spec, State, M]) acceptsOutages() bool {
+// acceptsOutages reports whether a plan only warns of an outage.
+func (r *Run) acceptsOutages() bool { return !r.cluster.Verify || r.mayNeverApply() }
+
+// mayNeverApply is true for a destroy and the like, which begin with an ordinary plan that is never applied.
+func (*Run) mayNeverApply() bool {
 	command := invocation.Parent()
-	return !r.cluster.Verify || command.Destroys || command.OnlyTries
+	return command.Destroys || command.OnlyTries
 }
 
 // planning has what the steps of one ModifyPlan call share. They fill in the groups of fields from top to bottom.
