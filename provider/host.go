@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-go/tfprotov6"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/client"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/invocation"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 )
 
@@ -32,7 +33,7 @@ func NewServer(version string, host Host) (_ tfprotov6.ProviderServer, exit func
 
 // newStandalone returns a provider that has the process to itself.
 func newStandalone(version string) *lvsProvider {
-	return &lvsProvider{version: version, lookupEnv: os.LookupEnv, origin: ownership.NewOrigin}
+	return &lvsProvider{version: version, lookupEnv: os.LookupEnv, origin: ownership.NewOrigin, command: invocation.Parent}
 }
 
 func newHosted(version string, host Host) (_ *lvsProvider, exit func()) {
@@ -44,6 +45,7 @@ func newHosted(version string, host Host) (_ *lvsProvider, exit func()) {
 	return &lvsProvider{
 		version: version,
 		dial:    network.dial,
+		command: invocation.Parent,
 		origin:  func() client.Origin { return ownership.OriginOf(host.Workspace, host.Run) },
 		lookupEnv: func(name string) (string, bool) {
 			value, ok := host.Env[name]

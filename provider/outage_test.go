@@ -83,6 +83,33 @@ func TestPlanWarnsWhenTheLastServerLeaves(t *testing.T) {
 	wantCost(t, w, last)
 }
 
+// The option needs Terraform 1.17, so the stand-in makes its calls.
+func TestMinimalRefreshKeepsTheWarningAboutTheLastServer(t *testing.T) {
+	t.Parallel()
+	const last = "A Resource Gives Up the Last Server of Virtual Server web"
+	servers := func(last ...int) string { return layout{service: "web", form: "for_each", servers: last}.hcl() }
+	weights := func(of string) string { return strings.TrimSuffix(twoServers().hcl(), "}") + "weight = " + of + "\n}" }
+	for name, test := range map[string]struct{ config, option, want string }{
+		"all are removed":      {servers(), "-destroy=false", last},
+		"all get weight 0":     {weights("0"), "-destroy=false", last},
+		"weight 0, one by one": {weights("0"), "-parallelism=1", last}, // the plan that finds the loss is discarded
+		"removed and weight 0": {strings.TrimSuffix(servers(21), "}") + "weight = 0\n}", "-destroy=false", last},
+		"one stays":            {servers(21), "-destroy=false", ""},
+		"others take over":     {servers(31, 32), "-destroy=false", ""},
+		"destroy":              {twoServers().hcl(), "-destroy", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			directors, w := startServingIn(t, inProcess, twoServers())
+			for _, d := range directors {
+				d.setConnections(map[string]uint64{"192.0.2.21:80": 0, "192.0.2.22:80": 0})
+			}
+			w.write(t, "resource.tf", test.config)
+			wantCost(t, w, test.want, "-minimal-refresh", test.option)
+		})
+	}
+}
+
 func TestPlanWarnsOfDrainingTheLastServer(t *testing.T) {
 	requireTerraform(t, 14)
 	t.Parallel()

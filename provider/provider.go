@@ -46,6 +46,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/datasources"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/functions"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/invocation"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ipvssettings"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
@@ -60,6 +61,7 @@ type lvsProvider struct {
 	version   string
 	lookupEnv func(string) (string, bool)
 	origin    func() client.Origin
+	command   func() invocation.Command
 	dial      client.DialFunc // nil for the real network
 	// callTimeout bounds one call to a director; 0 means the client's default.
 	callTimeout time.Duration
@@ -278,7 +280,7 @@ func (p *lvsProvider) Configure(ctx context.Context, req provider.ConfigureReque
 	}
 
 	c.AnnounceTimeout = cmp.Or(p.announceTimeout, defaultAnnounceTimeout)
-	run := lifecycle.NewRun(c, p.planPause)
+	run := lifecycle.NewRun(c, p.planPause, p.command)
 	resp.ResourceData, resp.ListResourceData = run, run
 	resp.DataSourceData = c
 	resp.ActionData = actions.Data{Cluster: c, Impact: run.Impact()}

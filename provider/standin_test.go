@@ -21,6 +21,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/tfcore"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/invocation"
 )
 
 // standIn runs Terraform commands on tfcore, in this process. It prints diagnostics but renders no plan. An unknown
@@ -33,6 +34,8 @@ type standIn struct {
 	env map[string]string
 	// pause is the planPause of the current command.
 	pause time.Duration
+	// command is what the provider sees of the current command, or nil for the parent of this process.
+	command *invocation.Command
 }
 
 // standInAllowed is false in the runs that are about the real program: `make test-all` and `make testacc-tofu`.
@@ -68,6 +71,9 @@ func newStandIn(t *testing.T, tune func(*lvsProvider)) *standIn {
 	s.Workspace = tfcore.NewWorkspace(tfcore.Config{Provider: func(run int) (tfprotov6.ProviderServer, func()) {
 		p, exit := newHosted("test", Host{Env: s.env, Workspace: s.dir, Run: strconv.Itoa(run)})
 		p.planPause = s.pause
+		if s.command != nil {
+			p.command = func() invocation.Command { return *s.command }
+		}
 		tune(p)
 		server, err := newServer(p)
 		if err != nil {
@@ -100,6 +106,7 @@ type commandLine struct {
 	replace                                         []string
 	parallelism                                     int
 	destroy, refresh, refreshOnly, detailedExitCode bool
+	minimalRefresh                                  bool
 }
 
 func parseCommand(t *testing.T, arguments []string) *commandLine {
@@ -111,6 +118,7 @@ func parseCommand(t *testing.T, arguments []string) *commandLine {
 	c.BoolVar(&c.destroy, "destroy", c.Name() == "destroy", "")
 	c.BoolVar(&c.refresh, "refresh", true, "")
 	c.BoolVar(&c.refreshOnly, "refresh-only", false, "")
+	c.BoolVar(&c.minimalRefresh, "minimal-refresh", false, "")
 	c.BoolVar(&c.detailedExitCode, "detailed-exitcode", false, "")
 	c.Bool("auto-approve", false, "")
 	c.Bool("json", false, "")
@@ -125,6 +133,10 @@ func (s *standIn) run(t *testing.T, w workspace, arguments []string) (output str
 	c, config := parseCommand(t, arguments), w.module(t)
 	s.SetParallelism(c.parallelism)
 	s.dir, s.env, s.pause = w.dir, map[string]string{}, w.pause
+	s.command = nil
+	if c.minimalRefresh {
+		s.command = &invocation.Command{Destroys: c.destroy, RefreshesMinimally: true}
+	}
 	for _, entry := range w.env {
 		name, value, _ := strings.Cut(entry, "=")
 		s.env[name] = value
@@ -186,6 +198,9 @@ func (s *standIn) plan(ctx context.Context, c *commandLine, config string) (*tfc
 	switch {
 	case c.refreshOnly:
 		return s.PlanRefresh(ctx, config)
+	case c.minimalRefresh && c.destroy: // it refreshes nothing
+	case c.minimalRefresh:
+		return s.PlanMinimalRefresh(ctx, config)
 	case !c.destroy:
 		return s.Plan(ctx, config, c.replace...)
 	case c.refresh:

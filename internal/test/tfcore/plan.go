@@ -68,6 +68,14 @@ func (w *Workspace) Plan(ctx context.Context, text string, replace ...string) (*
 	})
 }
 
+// PlanMinimalRefresh is terraform plan -minimal-refresh, which Terraform 1.17 has added.
+func (w *Workspace) PlanMinimalRefresh(ctx context.Context, text string) (*Plan, error) {
+	return w.plan(ctx, text, func(p *planner, ctx context.Context) graph {
+		p.refreshesMinimally = true
+		return p.converge(ctx)
+	})
+}
+
 // PlanRefresh is terraform plan -refresh-only.
 func (w *Workspace) PlanRefresh(ctx context.Context, text string) (*Plan, error) {
 	return w.plan(ctx, text, (*planner).refreshAll)
@@ -99,6 +107,8 @@ type planner struct {
 	provider *process
 	stored   state
 	replace  []string
+
+	refreshesMinimally bool
 
 	mu   sync.Mutex
 	plan *Plan
@@ -179,6 +189,10 @@ func (p *planner) planResource(ctx context.Context, r *resource) error {
 
 func (p *planner) addOrphan(ctx context.Context, g *graph, at address) {
 	p.provider.schedule(ctx, g, at.String()+destroySuffix, func() error {
+		if p.refreshesMinimally {
+			return p.planDelete(ctx, at, p.stored[at])
+		}
+
 		prior, err := p.provider.read(ctx, p.stored[at])
 		if err != nil {
 			return err
@@ -199,6 +213,12 @@ func (p *planner) planDelete(ctx context.Context, at address, prior object) (err
 }
 
 func (p *planner) planInstance(ctx context.Context, r *resource, i instance) error {
+	if stored, ok := p.stored[r.address(i)]; ok && p.refreshesMinimally {
+		if isFinal, err := p.planBeforeRefresh(ctx, r, i, stored); isFinal || err != nil {
+			return err
+		}
+	}
+
 	of, err := p.provider.schemaOf(r.name)
 	if err != nil {
 		return err
@@ -228,6 +248,27 @@ func (p *planner) planInstance(ctx context.Context, r *resource, i instance) err
 	p.plan.scope.set(c.at, c.After())
 	p.record(c)
 	return nil
+}
+
+// planBeforeRefresh is the first plan of -minimal-refresh. If it has no change, it is final. Otherwise its warnings are lost.
+func (p *planner) planBeforeRefresh(ctx context.Context, r *resource, i instance, stored object) (isFinal bool, _ error) {
+	first := &process{workspace: p.provider.workspace, server: p.provider.server, killed: p.provider.killed}
+	config, err := first.validConfig(ctx, p.plan.scope, r, i)
+	if err != nil {
+		return false, err
+	}
+	c := Change{at: r.address(i), prior: stored}
+	if c.Action, c.planned, err = first.decide(ctx, stored, config, false); err != nil || c.Action != NoOp {
+		return false, err
+	}
+
+	p.plan.scope.set(c.at, c.After())
+	p.record(c)
+
+	p.provider.mu.Lock()
+	defer p.provider.mu.Unlock()
+	p.provider.warnings.WriteString(first.warnings.String())
+	return true, nil
 }
 
 // decide plans a configured object. A replacement is planned a second time, as a new object.

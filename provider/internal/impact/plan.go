@@ -30,6 +30,7 @@ type Plan struct {
 	emptied        map[string]bool
 	warnedOfDrains bool
 	refreshed      bool
+	skippedRefresh bool
 	// explainedRecommended is set once the plan has said what recommended turns on.
 	explainedRecommended bool
 	// losses are those that were not reported yet.
@@ -73,6 +74,13 @@ func (p *Plan) Cluster() *cluster.Cluster { return p.cluster }
 func (p *Plan) Refreshed() {
 	defer p.touch()()
 	p.refreshed = true
+}
+
+// SkippedRefresh records that Terraform removes a resource without reading it, in a plan that is no destroy. The loss of a last
+// server is then reported too.
+func (p *Plan) SkippedRefresh() {
+	defer p.touch()()
+	p.skippedRefresh = true
 }
 
 // IsRefreshed reports whether Refreshed was called.

@@ -121,7 +121,8 @@ func (p *Plan) AddServers(ctx context.Context, c Change[spec.RealServerGroup], k
 			}
 
 			losesAllWeight := server.Weight > 0 && weight == 0
-			if losesAllWeight && (p.refreshed || from.hasUnknownParent) {
+			isOrdinaryPlan := p.refreshed || p.skippedRefresh
+			if losesAllWeight && (isOrdinaryPlan || from.hasUnknownParent) {
 				from.shrinks = true
 			}
 		}

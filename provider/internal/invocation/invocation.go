@@ -28,6 +28,8 @@ type Command struct {
 	Destroys bool
 	// OnlyTries is set for refresh, which applies no plan, and for test, which ends with a destroy.
 	OnlyTries bool
+	// RefreshesMinimally is set by -minimal-refresh, with which Terraform refreshes only the resources that it updates or replaces.
+	RefreshesMinimally bool
 }
 
 // Parent returns the command of the parent process, as far as the operating system reveals it.
@@ -39,6 +41,8 @@ func Parent() Command {
 		Program:   programOf(executable),
 		Destroys:  destroys(arguments, os.Getenv),
 		OnlyTries: subcommand == "refresh" || subcommand == "test",
+
+		RefreshesMinimally: enables("minimal-refresh", arguments, os.Getenv),
 	}
 }
 
@@ -75,15 +79,18 @@ func programOf(executable string) Program {
 
 // destroys reports whether the arguments after the program's name, with those from the environment, request a destroy.
 func destroys(arguments []string, getenv func(string) string) bool {
+	subcommand, _ := splitArguments(arguments)
+	return subcommand == "destroy" || enables("destroy", arguments, getenv)
+}
+
+// enables reports whether those arguments turn a Boolean option on.
+func enables(flag string, arguments []string, getenv func(string) string) bool {
 	subcommand, own := splitArguments(arguments)
-	if subcommand == "destroy" {
-		return true
-	}
 
 	// The last option wins, and the command line follows the environment.
 	options := slices.Concat(strings.Fields(getenv("TF_CLI_ARGS_"+subcommand)), strings.Fields(getenv("TF_CLI_ARGS")), own)
 	for _, option := range slices.Backward(options) {
-		if name, value, hasValue := strings.Cut(option, "="); name == "-destroy" || name == "--destroy" {
+		if name, value, hasValue := strings.Cut(option, "="); name == "-"+flag || name == "--"+flag {
 			enabled, _ := strconv.ParseBool(value)
 			return enabled || !hasValue
 		}

@@ -35,6 +35,15 @@ func TestDestroyIsRecognized(t *testing.T) {
 	}
 }
 
+func TestMinimalRefreshIsRecognized(t *testing.T) {
+	for options, want := range map[string]bool{"": false, "-refresh=false": false, "-minimal-refresh": true, "-minimal-refresh=false": false} {
+		t.Setenv("TF_CLI_ARGS", options)
+		if got := Parent().RefreshesMinimally; got != want {
+			t.Errorf("%q refreshes minimally: %t, want %t", options, got, want)
+		}
+	}
+}
+
 func TestProgramWithoutBuildInformationIsRecognizedByItsRealName(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]Program{"tofu": OpenTofu, "terraform_1.11.4": Terraform, "sh": UnknownProgram} {

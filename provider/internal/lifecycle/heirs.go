@@ -60,7 +60,7 @@ func (r *clusterResource[Spec, State, M]) warnOfNetImpact(ctx context.Context, r
 		return
 	}
 
-	resp.Diagnostics.Append(r.impact.AddLoss(ctx, loss)...)
+	r.warnInEachPlan(req, resp, prior, r.impact.AddLoss(ctx, loss))
 }
 
 // withHeir turns a destroy or a replacement into the update that clients see if another resource is planned to have the object.

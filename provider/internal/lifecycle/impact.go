@@ -23,7 +23,7 @@ func (r *clusterResource[Spec, State, M]) warnOfImpact(ctx context.Context, req 
 		return
 	}
 
-	resp.Diagnostics.Append(r.kind.Impact(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces))...)
+	r.warnInEachPlan(req, resp, prior, r.kind.Impact(ctx, r.impact, r.changeOf(ctx, req, resp, prior, plan, replaces)))
 }
 
 // warnAfterUpdate stops at the first director with a warning. One that still stages the change does not show its effect.

@@ -36,6 +36,7 @@ func (r *clusterResource[Spec, State, M]) planDestroy(ctx context.Context, req r
 		return
 	}
 
+	r.noteSkippedRefresh()
 	r.planRelease(ctx, resp, m, o, m.Placement().DirectorNames())
 	r.planEdit(ctx, resp, m, "", "")
 	r.checkCutover(ctx, req, resp, m, m, false)

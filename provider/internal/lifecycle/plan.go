@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/hashicorp/terraform-plugin-framework/diag"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
-	"github.com/lvs-director/terraform-provider-lvs/provider/internal/invocation"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/placement"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/private"
@@ -67,7 +67,7 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 	if p.existed {
 		r.checkLeavingHosts(ctx, resp, p)
 	}
-	r.planStatuses(ctx, resp, p)
+	r.planStatuses(ctx, req, resp, p)
 	r.planIdentity(ctx, req, resp, p)
 	r.propose(resp, p)
 	r.review(ctx, req, resp, p)
@@ -93,8 +93,8 @@ func (r *clusterResource[Spec, State, M]) ModifyPlan(ctx context.Context, req re
 func (r *Run) acceptsOutages() bool { return !r.cluster.Verify || r.mayNeverApply() }
 
 // mayNeverApply is true for a destroy and the like, which begin with an ordinary plan that is never applied.
-func (*Run) mayNeverApply() bool {
-	command := invocation.Parent()
+func (r *Run) mayNeverApply() bool {
+	command := r.command()
 	return command.Destroys || command.OnlyTries
 }
 
@@ -159,10 +159,15 @@ func (r *clusterResource[Spec, State, M]) checkLeavingHosts(ctx context.Context,
 }
 
 // planStatuses finds the directors that the plan has to skip, and plans director_status.
-func (r *clusterResource[Spec, State, M]) planStatuses(ctx context.Context, resp *resource.ModifyPlanResponse, p *planning[M]) {
+func (r *clusterResource[Spec, State, M]) planStatuses(ctx context.Context, req resource.ModifyPlanRequest,
+	resp *resource.ModifyPlanResponse, p *planning[M],
+) {
 	p.down = r.unreachableDirectors(ctx, p.targets)
 	maps.Copy(p.down, r.bootingDirectors(ctx, &resp.Diagnostics, p.targets, p.before))
-	r.cluster.AddDirectorWarnings(&resp.Diagnostics, p.targets)
+
+	var ofDirectors diag.Diagnostics
+	r.cluster.AddDirectorWarnings(&ofDirectors, p.targets)
+	r.warnInEachPlan(req, resp, p.prior, ofDirectors)
 
 	if a := p.config.Ignorable(); a != nil {
 		r.ignored.planned(r.kind.id(p.config.Key()), *a.Value)

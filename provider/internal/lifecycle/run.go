@@ -11,6 +11,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/conflicts"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/edits"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/invocation"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/missed"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/plan"
@@ -24,6 +25,7 @@ import (
 // Terraform calls resources concurrently. The fields are never reassigned, and each one does its own locking.
 type Run struct {
 	cluster      *cluster.Cluster
+	command      func() invocation.Command
 	state        *plan.State
 	transfers    *ownership.Transfers
 	conflicts    *conflicts.Plan
@@ -42,15 +44,18 @@ type Run struct {
 	layouts      layoutReporter
 	judge        sharedJudge
 	secondRead   secondRead
+	given        givenWarnings
 }
 
 // NewRun returns the data that the provider configures its resources with. pause is that of plan.NewState.
-func NewRun(c *cluster.Cluster, pause time.Duration) *Run {
+// command is called at most once.
+func NewRun(c *cluster.Cluster, pause time.Duration, command func() invocation.Command) *Run {
 	state := plan.NewState(pause)
 	transfers := ownership.NewTransfers(c, state)
 
 	return &Run{
 		cluster:   c,
+		command:   sync.OnceValue(command),
 		state:     state,
 		transfers: transfers,
 		conflicts: conflicts.NewPlan(c, state, transfers),
