@@ -73,6 +73,31 @@ func (v *VirtualServer) Ports() (ports []PortRange) {
 	return ports
 }
 
+// SharesServerPort reports whether two nat services reach a common port of a host, given the ports of their real servers there.
+func (v *VirtualServer) SharesServerPort(port uint16, other *VirtualServer, otherPort uint16) bool {
+	theirs := other.serverPorts(otherPort)
+	for _, a := range v.serverPorts(port) {
+		for _, b := range theirs {
+			if _, overlaps := a.intersection(b); overlaps {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// serverPorts returns the ports on which a real server gets connections. Port 0 preserves the destination port, which is unknown
+// for a firewall mark.
+func (v *VirtualServer) serverPorts(port uint16) []PortRange {
+	switch {
+	case port != 0:
+		return []PortRange{{port, port}}
+	case v.FirewallMark == 0 && v.takesAllPorts():
+		return []PortRange{AllPorts()}
+	}
+	return v.Ports()
+}
+
 // SharedPorts returns the first ports that both services claim.
 func (v *VirtualServer) SharedPorts(other *VirtualServer) (_ PortRange, overlaps bool) {
 	if v.Address != other.Address || v.Protocol != other.Protocol {

@@ -167,6 +167,7 @@ const (
 	WarningYieldWithoutTracker   WarningCode = "yield_without_tracker"
 	WarningWeightWithoutPreempt  WarningCode = "weight_without_preempt"
 	WarningHookStartsTracked     WarningCode = "hook_starts_tracked"
+	WarningNATServerShared       WarningCode = "nat_server_shared"
 	WarningTCPCheckOfMySQL       WarningCode = "tcp_check_of_mysql"
 	WarningConnReuseMode         WarningCode = "conn_reuse_mode" // never reported, but valid in meant
 	WarningVersionMismatch       WarningCode = "version_mismatch"

@@ -110,6 +110,7 @@ var plainWarnings = map[warningKind][]WarningCode{
 		WarningNATServerRouted, WarningAddressElsewhere, WarningLoneSyncGroup, WarningEqualPriority, WarningWeightTooSmall,
 		WarningYieldWithoutTracker, WarningWeightWithoutPreempt, WarningHookStartsTracked, WarningTCPCheckOfMySQL,
 		WarningConnReuseMode, WarningClientCertificateEnds, WarningProviderCAExpires, WarningNATOneArmed, WarningNATNeedsForwarding,
+		WarningNATServerShared,
 	},
 }
 

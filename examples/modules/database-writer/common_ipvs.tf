@@ -37,11 +37,12 @@ locals {
 
   # A resource accepts only its own codes. The VRRP instance gets all that remain, and so rejects a misspelled one.
   service_codes  = ["address_elsewhere", "no_health_check", "service_down", "tcp_check_of_mysql"]
+  server_codes   = ["nat_server_shared"]
   settings_codes = ["conn_reuse_mode"]
   codes = {
-    lvs_vrrp_instance     = setsubtract(var.meant, concat(local.service_codes, local.settings_codes))
+    lvs_vrrp_instance     = setsubtract(var.meant, concat(local.service_codes, local.server_codes, local.settings_codes))
     lvs_virtual_server    = setintersection(var.meant, concat(local.service_codes, ["not_redundant", "unconfirmed"]))
-    lvs_real_server_group = setintersection(var.meant, ["unconfirmed"])
+    lvs_real_server_group = setintersection(var.meant, concat(local.server_codes, ["unconfirmed"]))
     lvs_ipvs_settings     = setintersection(var.meant, local.settings_codes)
   }
 

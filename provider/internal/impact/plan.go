@@ -26,6 +26,8 @@ type Plan struct {
 	mu       longlock.Mutex
 	pools    map[poolID]*pool
 	statuses map[string]*spec.Status
+	// members has the real servers by director, from the first use on.
+	members map[string]membersByHost
 	// emptied has the services that were reported.
 	emptied        map[string]bool
 	warnedOfDrains bool
@@ -57,6 +59,7 @@ func NewPlan(c *cluster.Cluster, state *plan.State) *Plan {
 		state:    state,
 		pools:    map[poolID]*pool{},
 		statuses: map[string]*spec.Status{},
+		members:  map[string]membersByHost{},
 		emptied:  map[string]bool{},
 		targets:  map[spec.Subject]*target{},
 		cutovers: map[poolID]*cutover{},

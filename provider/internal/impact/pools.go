@@ -22,6 +22,8 @@ type poolID struct{ director, service string }
 type pool struct {
 	snapshot *spec.Snapshot
 	name     string
+	// plannedName is the service's name after the plan, or "" until its resource is planned.
+	plannedName string
 	// released has the servers that a resource gives up, and whether they are in use. Another resource may plan them again.
 	released map[string]bool
 	// weights has the planned servers.
@@ -71,7 +73,8 @@ func (p *Plan) AddService(c Change[spec.VirtualServer]) {
 				before.Key = p.predecessor(director, s, after.Identity())
 			}
 			p.state.SetName(director, plan.Service(cmp.Or(before.Key, c.Key)), plan.Name{Key: c.Key, Succeeds: !existed})
-			p.pool(director, s, c.Key).kept = true
+			of := p.pool(director, s, c.Key)
+			of.kept, of.plannedName = true, c.Key
 		}
 	}
 }

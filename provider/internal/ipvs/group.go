@@ -55,6 +55,7 @@ func realServerGroupKind() lifecycle.Kind[spec.RealServerGroup, spec.RealServerG
 		}
 		return keys
 	}
+	k.Review = reviewGroup
 	k.Impact = groupImpact
 	k.Cutover = groupCutover
 	k.Alternative = "lvs_real_server"

@@ -60,6 +60,7 @@ func realServerKind() lifecycle.Kind[spec.RealServer, spec.RealServerStatus] {
 	k.Edits = edits.RealServer
 	k.Rollout = verifierFirst(serverChecks)
 	k.Drains = func(_ *spec.Snapshot, key string) []string { return []string{key} }
+	k.Review = reviewServer
 	k.Impact = serverImpact
 	k.Cutover = serverCutover
 	k.Alternative = "lvs_real_server_group"

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	"github.com/lvs-director/terraform-provider-lvs/provider/internal/impact"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/lifecycle"
 )
 
@@ -82,7 +83,18 @@ var suppressible = lifecycle.Suppressible{
 }
 
 // suppressibleOfServers lists the codes that lvs_real_server and lvs_real_server_group accept in meant.
-var suppressibleOfServers = lifecycle.Suppressible{spec.WarningUnconfirmed: suppressible[spec.WarningUnconfirmed]}
+var suppressibleOfServers = lifecycle.Suppressible{
+	spec.WarningNATServerShared: "another `nat` service has the same server and port",
+	spec.WarningUnconfirmed:     suppressible[spec.WarningUnconfirmed],
+}
+
+func reviewGroup(p *impact.Plan, c impact.Change[spec.RealServerGroup]) lifecycle.Findings {
+	return lifecycle.Findings{Doubts: p.SharedNATServer(c, "/servers")}
+}
+
+func reviewServer(p *impact.Plan, c impact.Change[spec.RealServer]) lifecycle.Findings {
+	return lifecycle.Findings{Doubts: p.SharedNATServer(asGroup(c), "/port")}
+}
 
 // ConfigWarnings reports a health check that gets the directors blocked.
 func (m *virtualServerModel) ConfigWarnings() spec.Warnings {
