@@ -190,7 +190,7 @@ func (c *configuration) result() *Result {
 	w := &writer{defaults: newDefaults(), c: c, dir: commonDir(c.directors)}
 	w.write()
 	result := &Result{Main: w.main(), Variables: w.variables(), Programs: programsFile(c.granted, c.files), Remarks: w.all.sorted()}
-	result.Directors, result.Gains = c.directorNames(), c.gains()
+	result.Directors, result.Gains, result.passwords = c.directorNames(), c.gains(), w.passwords.traced
 	return result
 }
 

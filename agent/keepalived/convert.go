@@ -31,6 +31,8 @@ type Result struct {
 	Remarks  []Remark `json:"remarks"`
 	// Gains lists, in English, the protection that the defaults add to keepalived's behavior.
 	Gains string `json:"gains,omitempty"`
+
+	passwords scriptPasswords
 }
 
 // Looks reports whether any remark needs review before the configuration is used.
@@ -200,12 +202,21 @@ func readDirector(all *index, known vocabulary[*director], name string, in Input
 	}
 
 	file := shownName(in.File)
-	top, odd := parse(r.lines)
+	var passwords scriptPasswords
+	host := r.tree.host()
+	top, odd := parse(r.lines, func(s *statement) scriptPasswords {
+		if r.include == nil {
+			return nil
+		}
+		found := traceStatement(host, s)
+		passwords.add(found)
+		return found
+	})
 	if err := rejectForeign(file, r, top, known); err != nil {
 		return nil, err
 	}
 
-	d := &director{name: name, file: file, tree: r.tree, globals: newGlobals()}
+	d := &director{name: name, file: file, tree: r.tree, passwords: passwords, globals: newGlobals()}
 	d.remarks = append(r.remarks, odd...)
 	known.read(all, d, top)
 	if len(d.instances) > maxInstances {

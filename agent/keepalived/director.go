@@ -22,6 +22,8 @@ type director struct {
 	addresses []*addressGroup
 	file      string
 	tree      tree
+	// passwords has those of all its statements.
+	passwords scriptPasswords
 
 	groupNames  set[string]
 	scriptIndex scriptIndex

@@ -209,7 +209,7 @@ func (g *grant) todo() string {
 	case g.exact && len(g.calls) > 1:
 		todo = fmt.Sprintf("allow it: program %q in agent.hcl on %s, with an allow block for each of its %d commands", g.path, where, len(g.calls))
 	case g.exact:
-		arguments := masked(append([]string{g.path}, first.arguments...))[1:]
+		arguments := first.by.traced.masked(append([]string{g.path}, first.arguments...))[1:]
 		todo = fmt.Sprintf("allow it: program %q in agent.hcl on %s, with user = %q and arguments = %s", g.path, where, first.user, render(listOf(arguments)))
 	}
 	if g.rootHook {

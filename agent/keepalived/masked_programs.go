@@ -6,10 +6,20 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/idiom"
 )
 
 // MaskPrograms returns lines of agent.hcl for a terminal: the arguments in its program blocks have an ellipsis for each password.
+// The programs are those of this host.
 func MaskPrograms(text string) string {
+	return maskPrograms(text, func(command []string) []string { return tracePasswords(idiom.Host{}, command).masked(command) })
+}
+
+// MaskedPrograms is MaskPrograms for the programs of the converted directors.
+func (r *Result) MaskedPrograms() string { return maskPrograms(r.Programs, r.passwords.masked) }
+
+func maskPrograms(text string, mask func(command []string) []string) string {
 	// After an error, the body has what could be parsed.
 	file, _ := hclsyntax.ParseConfig([]byte(text), "programs.hcl", hcl.InitialPos)
 
@@ -17,7 +27,7 @@ func MaskPrograms(text string) string {
 	for _, program := range file.Body.(*hclsyntax.Body).Blocks {
 		for _, block := range append(hclsyntax.Blocks{program}, program.Body.Blocks...) {
 			if arguments, exists := block.Body.Attributes["arguments"]; exists {
-				edits = append(edits, maskArguments(program.Labels, arguments.Expr)...)
+				edits = append(edits, maskArguments(program.Labels, arguments.Expr, mask)...)
 			}
 		}
 	}
@@ -36,7 +46,7 @@ type textEdit struct {
 }
 
 // maskArguments returns an edit for each argument with a password. program has the words that precede the arguments.
-func maskArguments(program []string, list hcl.Expression) (edits []textEdit) {
+func maskArguments(program []string, list hcl.Expression, mask func([]string) []string) (edits []textEdit) {
 	arguments, _ := hcl.ExprList(list) // any other expression has no arguments
 
 	command := slices.Clone(program)
@@ -48,7 +58,7 @@ func maskArguments(program []string, list hcl.Expression) (edits []textEdit) {
 		command = append(command, word)
 	}
 
-	for i, word := range masked(command)[len(program):] {
+	for i, word := range mask(command)[len(program):] {
 		if word != command[len(program)+i] {
 			edits = append(edits, textEdit{arguments[i].Range(), quote(word)})
 		}

@@ -45,7 +45,7 @@ func (r *router) compareHooks(first, m member) {
 	for _, name := range slices.Sorted(maps.Keys(m.Notify)) {
 		if _, exists := first.Notify[name]; !exists {
 			r.todo(m.at, "the hook %s of %s (%s) is omitted, because %s lacks it: add it to notify, with commands for each director",
-				name, m.director, render(listOf(masked(m.Notify[name].Command))), first.director)
+				name, m.director, render(listOf(passwordsOfUses(m.programs).masked(m.Notify[name].Command))), first.director)
 		}
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // secretName matches the name of an option, variable, header or parameter that suggests a credential.
-const secretName = `[\w-]*(?:pass(?:word|wd|phrase)?|pwd|secret|token|(?:api|access|secret|auth)[-_]?key)`
+const secretName = `[\w-]*(?:pass(?:word|wd|phrase)?|pwd|secret|token|cli_auth|(?:api|access|secret|auth)[-_]?key)`
 
 // secretOption matches an option whose value, the next argument, is a credential.
 var secretOption = regexp.MustCompile(`(?i)^--?(?:` + secretName + `|oauth2-bearer)$`)
@@ -71,7 +71,7 @@ func (o passwordOption) password(previous, argument string) (value string) {
 	return value
 }
 
-// passwordsIn returns the credentials in each word of a command. It cannot recognize a positional one.
+// passwordsIn returns the credentials in each word of a command. A positional one needs scriptPasswords.
 func passwordsIn(command []string) [][]string {
 	found := make([][]string, len(command))
 
@@ -156,14 +156,8 @@ func splitAtPasswords(word string, passwords []string) (all []segment) {
 	return all
 }
 
-// masked returns a command with an ellipsis for each password.
-func masked(command []string) []string {
-	words := make([]string, len(command))
-	for i, passwords := range passwordsIn(command) {
-		words[i] = maskedText(command[i], passwords)
-	}
-	return words
-}
+// masked is for a command whose scripts were not read.
+func masked(command []string) []string { return scriptPasswords{}.masked(command) }
 
 func maskedText(text string, passwords []string) string {
 	var b strings.Builder
@@ -180,14 +174,14 @@ func maskedText(text string, passwords []string) string {
 func (s *statement) passwords() []string {
 	// Every pattern needs one of these, and most statements have none.
 	if !strings.ContainsAny(s.text, "-=:") {
-		return nil
+		return s.traced.all()
 	}
-	return slices.Concat(passwordsIn(commandWords(s.text, false))...)
+	return append(slices.Concat(passwordsIn(commandWords(s.text, false))...), s.traced.all()...)
 }
 
 // notePassword explains where the password of a command has gone.
 func (p program) notePassword(to remarkTarget, s *statement) {
-	if len(slices.Concat(passwordsIn(p.command)...)) > 0 {
+	if len(slices.Concat(s.traced.in(p.command)...)) > 0 {
 		to.list().note(s, "its arguments seem to contain a password, which is a sensitive variable here: "+
 			"to keep it out of the Terraform state too, move it to a file that the script reads")
 	}

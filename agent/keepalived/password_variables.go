@@ -9,22 +9,34 @@ import (
 )
 
 // passwordVariables has a reference to the variable for each password in a command. Commands with the same one share it.
-type passwordVariables map[string]expression
+type passwordVariables struct {
+	references map[string]expression
+	traced     scriptPasswords
+}
+
+// scriptPasswords returns those of all directors.
+func (c *configuration) scriptPasswords() (all scriptPasswords) {
+	for _, d := range c.directors {
+		all.add(d.passwords)
+	}
+	return all
+}
 
 // declarePasswords declares a variable for each password in the commands of check scripts and hooks.
 func (w *writer) declarePasswords() {
-	w.passwords = passwordVariables{}
+	w.passwords = passwordVariables{references: map[string]expression{}, traced: w.c.scriptPasswords()}
 	var names namespace
 	declare := func(label string, lines []use, command []string) {
-		for i, passwords := range passwordsIn(command) {
+		for i, passwords := range w.passwords.traced.in(command) {
 			for _, part := range splitAtPasswords(command[i], passwords) {
-				if !part.isPassword || w.passwords[part.text] != "" {
+				if !part.isPassword || w.passwords.references[part.text] != "" {
 					continue
 				}
 
 				// It is not ephemeral, because Terraform stores a command.
 				name := strings.ReplaceAll(names.unique(label+"_password"), "-", "_")
-				w.passwords[part.text] = w.declare(variable{name: name, description: w.describePassword(lines, command, i), sensitive: true})
+				declared := variable{name: name, description: w.describePassword(lines, command, i), sensitive: true}
+				w.passwords.references[part.text] = w.declare(declared)
 			}
 		}
 	}
@@ -52,8 +64,11 @@ func (w *writer) declarePasswords() {
 
 // describePassword tells the operator where to find the password in one word of a command.
 func (w *writer) describePassword(lines []use, command []string, word int) string {
-	shown := masked(command)
+	shown := w.passwords.traced.masked(command)
 	description := fmt.Sprintf("What … stands for in the argument %s of %s", shown[word], path.Base(shown[0]))
+	if shown[word] == "…" {
+		description = fmt.Sprintf("Argument %d of %s", word, path.Base(shown[0]))
+	}
 	if i := slices.IndexFunc(lines, func(u use) bool { return slices.Equal(u.command, command) }); i >= 0 {
 		description += ", in " + w.place(lines[i].at.at)
 	}
@@ -62,7 +77,7 @@ func (w *writer) describePassword(lines []use, command []string, word int) strin
 
 // substitute returns a copy of some fields whose commands refer to the variables.
 func (v passwordVariables) substitute(fields object) object {
-	if len(v) == 0 {
+	if len(v.references) == 0 {
 		return fields
 	}
 
@@ -102,7 +117,7 @@ func (v passwordVariables) command(list []any) []any {
 	}
 
 	list = slices.Clone(list)
-	for i, passwords := range passwordsIn(command) {
+	for i, passwords := range v.traced.in(command) {
 		if len(passwords) > 0 {
 			list[i] = v.template(splitAtPasswords(command[i], passwords))
 		}
@@ -113,13 +128,13 @@ func (v passwordVariables) command(list []any) []any {
 // template returns the expression that yields a word.
 func (v passwordVariables) template(word []segment) expression {
 	if len(word) == 1 {
-		return v[word[0].text]
+		return v.references[word[0].text]
 	}
 
 	var b strings.Builder
 	for _, part := range word {
 		if part.isPassword {
-			b.WriteString("${" + string(v[part.text]) + "}")
+			b.WriteString("${" + string(v.references[part.text]) + "}")
 			continue
 		}
 

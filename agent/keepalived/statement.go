@@ -20,6 +20,8 @@ type statement struct {
 	counts, used bool
 	// hidden is set if even the first word may be part of a secret.
 	hidden bool
+	// traced has the passwords that the scripts of its command reveal.
+	traced scriptPasswords
 }
 
 // near formats the statement's position for a remark about other.
@@ -85,8 +87,8 @@ func (s *statement) shown(whole bool) string {
 // maxNesting exceeds keepalived's deepest nesting: a url in a check in a real server in a virtual server.
 const maxNesting = 16
 
-// parse builds the statement tree. Syntax errors become remarks.
-func parse(lines []line) (top []*statement, odd remarks) {
+// parse builds the statement tree. Syntax errors become remarks. trace returns the passwords that a statement gives to scripts.
+func parse(lines []line, trace func(*statement) scriptPasswords) (top []*statement, odd remarks) {
 	type level struct {
 		of   *statement
 		body *[]*statement
@@ -132,6 +134,7 @@ func parse(lines []line) (top []*statement, odd remarks) {
 			all = append(all, statement{words: words[first:len(words):len(words)], text: l.text, at: l.at})
 			s := &all[len(all)-1]
 			secrets.redact(s, here.of)
+			s.traced = trace(s)
 			if !closed {
 				odd.todo(s, "a quote is not closed: keepalived ignores what follows it")
 			}

@@ -126,7 +126,7 @@ func inputs(args []string) []keepalived.Input {
 
 // printConversion prints a result as JSON, without the passwords in programs.hcl.
 func printConversion(w io.Writer, result keepalived.Result) error {
-	if shown := keepalived.MaskPrograms(result.Programs); shown != result.Programs {
+	if shown := result.MaskedPrograms(); shown != result.Programs {
 		result.Programs = shown + "\n# TODO Passwords are masked here. For the complete file, use --out instead of --json.\n"
 	}
 	return json.MarshalWrite(w, result, jsontext.Multiline(true))

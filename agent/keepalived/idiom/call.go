@@ -3,6 +3,7 @@ package idiom
 import (
 	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -81,7 +82,12 @@ func (w *walker) applyBuiltin(s step) {
 	case "cd", "pushd":
 		w.dir = s.absolute(first(s.operands()))
 	case "shift":
-		w.parameters = append([]string{first(w.parameters)}, rest(rest(w.parameters))...)
+		count, err := strconv.Atoi(first(s.operands()))
+		if err != nil {
+			count = 1
+		}
+		arguments := rest(w.parameters)
+		w.parameters = append([]string{first(w.parameters)}, arguments[min(count, len(arguments)):]...)
 	case "set":
 		w.exitsOnError = (w.exitsOnError || s.hasLetter("e") || s.has("errexit")) && !s.has("+e")
 	case "read":

@@ -32,6 +32,9 @@ func (w *walker) assign(at situation, all []*syntax.Assign) {
 		if a.Append {
 			value = w.variables[a.Name.Value] + value
 		}
+		if strings.Contains(value, traceMark) {
+			w.traced = append(w.traced, a.Name.Value+"="+value)
+		}
 
 		// An option that may replace a default file, as in --config) FILE=$2, usually does not.
 		if isOptional := strings.HasPrefix(value, "$") && value != keepalivedPID; isOptional && isDefaultFile(w.variables[a.Name.Value]) {

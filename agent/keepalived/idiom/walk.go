@@ -22,6 +22,8 @@ type walker struct {
 	steps  []step
 	unread []Finding
 	work   int
+	// traced has the assignments whose value has the traceMark, as NAME=VALUE.
+	traced []string
 	// unsetUses has the last use of each variable that the script has not set.
 	unsetUses map[string]situation
 }
