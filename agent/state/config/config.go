@@ -241,7 +241,7 @@ func Parse(path string, src []byte) (Config, error) {
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w", path, err)
 	}
-	if err := checkNesting(src); err != nil {
+	if err := checkLimits(src); err != nil {
 		return Config{}, fmt.Errorf("%s:%w", path, err)
 	}
 

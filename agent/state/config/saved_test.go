@@ -74,6 +74,25 @@ func TestParseRejectsDeepNesting(t *testing.T) {
 	}
 }
 
+func TestParseRejectsHugeNumbers(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct{ file, text, want string }{
+		{"agent.hcl", "\nname = 1e99999999", "agent.hcl:2: a number has more digits"},
+		{"agent.hcl", "name = 1E-99999999", "more digits"},
+		{"agent.hcl", `name = "d${1e+99999999}"`, "more digits"},
+		{"agent.hcl", "name = " + strings.Repeat("9", 500_000), "more digits"},
+		{"agent.json", `{"name": 1e99999999}`, "more digits"},
+		{"agent.hcl", `limits { objects = "1e99999999" }`, "agent.hcl:1"},
+		{"agent.hcl", `name = "1e99999999" # 1e999`, ""},
+		{"agent.hcl", "limits { objects = 2e5 }", ""},
+	} {
+		_, err := Parse(test.file, []byte(test.text))
+		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%.40s: %.200v, want %q", test.text, err, test.want)
+		}
+	}
+}
+
 func TestParseReadsALongFile(t *testing.T) {
 	t.Parallel()
 	var text strings.Builder
