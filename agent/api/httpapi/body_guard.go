@@ -15,6 +15,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/limits"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/quota"
+	"github.com/lvs-director/terraform-provider-lvs/internal/files/textfile"
 )
 
 // groupRoute is the only route whose body may exceed MaxBody.
@@ -25,7 +26,7 @@ const groupRoute = "PUT /v1/virtual-servers/{name}/real-servers"
 const minServerLimit = 100_000
 
 // bodyGuard is the middleware that measures every request body as it arrives. It rejects an oversized one before any
-// route decodes it.
+// route decodes it, and removes the byte-order mark that PowerShell writes.
 type bodyGuard struct {
 	routes     *http.ServeMux
 	budget     *limits.MemoryBudget
@@ -52,7 +53,7 @@ func (g *bodyGuard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	memory := g.budget.Reserve(quota.AccountOf(r.Context()))
 	defer memory.Release()
 	source := http.MaxBytesReader(w, r.Body, limit)
-	chunks, err := scanBody(source, maxServers, memory)
+	chunks, err := scanBody(textfile.NewReader(source), maxServers, memory)
 	if err != nil {
 		memory.Release()
 	}

@@ -36,6 +36,7 @@ func TestOversizedBodyIsRejectedBeforeDecoding(t *testing.T) {
 		"a million servers":        {8 << 30, "PUT", group, million, 507, "servers: more than 100000 servers"},
 		"a dry run of them":        {8 << 30, "PUT", group + "?dry_run=true", million, 507, "limits.objects"},
 		"more than fits in memory": {128 << 20, "PUT", group, groupOfSize(90_000, "{}"), 413, "MemoryMax="},
+		"a byte-order mark first":  {8 << 30, "PUT", group, "\ufeff" + million, 507, "servers: more than 100000 servers"},
 		"a long string":            {8 << 30, "PUT", group, groupOfSize(1, `{"on_failure":"`+strings.Repeat("x", 8<<20)+`"}`), 413, "longer than 1 MiB"},
 		"a list in a server": {8 << 30, "PUT", group,
 			groupOfSize(1, `{"health_check":{"http":{"additional_requests":`+listOfSize(100_000, "{}")+`}}}`), 413,
@@ -104,4 +105,16 @@ func TestErrorResponseIsBounded(t *testing.T) {
 	if !strings.Contains(response, "900 more errors") || len(response) > 32<<10 {
 		t.Errorf("got %d bytes: %.200s", len(response), response)
 	}
+}
+
+func TestBodyMayBeginWithAByteOrderMark(t *testing.T) {
+	t.Parallel()
+	// The padding exceeds what one read returns.
+	body := `{"address":"192.0.2.100","port":80,` + strings.Repeat(" ", 100_000) + `"forwarding_method":"dr"}`
+	utf16 := "\xff\xfe" + strings.Join(strings.Split(body, ""), "\x00") + "\x00"
+
+	for _, marked := range []string{"\ufeff" + body, utf16} {
+		newFixture(t).want(t, http.StatusCreated, http.MethodPut, servicePath, marked)
+	}
+	newFixture(t).want(t, http.StatusBadRequest, http.MethodPut, servicePath, "\ufeff{\"scheduler\":\"\xff\"}")
 }

@@ -60,3 +60,9 @@ func Decode(data []byte) ([]byte, error) {
 	}
 	return data, nil
 }
+
+// NewReader returns a reader without the byte-order mark of r. After a UTF-16 mark, the text becomes UTF-8. All other bytes stay
+// as they are.
+func NewReader(r io.Reader) io.Reader {
+	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
+}
