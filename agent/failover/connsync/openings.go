@@ -45,13 +45,15 @@ var synOffsets = []int{0, 20, 24, 28, 32, 40, 44, 48, 52, 60}
 const (
 	tcpFlagsAt, tcpSYN, tcpACK = 13, 0x02, 0x10
 	ethernetHeader             = 14
+	// networkHeader is SKF_NET_OFF, at which a filter finds the IP header.
+	networkHeader = 0xfff00000
 	// maxPending bounds the SYNs that have arrived and not left. IPVS forwards one within microseconds.
 	maxPending = 4096
 )
 
 // synFilter accepts the headers of packets that have a SYN at one of synOffsets.
 func synFilter() (filter []bpf.Instruction) {
-	const networkHeader, snapLength = 0xfff00000, 160 // SKF_NET_OFF
+	const snapLength = 160
 	for _, offset := range synOffsets {
 		load := func(at int) bpf.Instruction { return bpf.LoadAbsolute{Off: networkHeader + uint32(offset+at), Size: 1} }
 		filter = append(filter,

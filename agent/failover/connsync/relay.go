@@ -124,6 +124,11 @@ func (r *relay) DropStrays(services []netip.AddrPort, lasts time.Duration) error
 	return r.daemons.DropStrays(services, lasts)
 }
 
+// HoldStrays implements Network.
+func (r *relay) HoldStrays(services []netip.AddrPort) (HeldStrays, error) {
+	return r.daemons.HoldStrays(services)
+}
+
 // Load implements Network.
 func (r *relay) Load() (Load, error) { return r.daemons.Load() }
 

@@ -61,6 +61,8 @@ type Network interface {
 	WatchOpenings(ctx context.Context, servers Servers, report func(Opening)) error
 	// DropStrays makes this host drop, for some time, the packets to these services that IPVS does not know.
 	DropStrays(services []netip.AddrPort, lasts time.Duration) error
+	// HoldStrays keeps a copy of such packets.
+	HoldStrays(services []netip.AddrPort) (HeldStrays, error)
 	// Load reads the state of the sockets.
 	Load() (Load, error)
 	Close() error
@@ -156,7 +158,7 @@ func newSession(c Config, n Network, syncID uint8, services *services) *session 
 		peers:        map[peerID]*peer{},
 		early:        map[key]struct{}{},
 		move:         moveState{begun: make(chan struct{}, 1)},
-		takeover:     takeover{asked: make(chan struct{}, 1), offered: make(chan []byte, maxOffers)},
+		takeover:     takeover{begun: make(chan struct{}, 1), asked: make(chan struct{}, 1), offered: make(chan []byte, maxOffers)},
 		requests:     requests{wake: make(chan struct{}, 1)},
 		translations: translations{waiting: newQueue(), copying: newQueue(), wake: make(chan struct{}, 1)},
 	}

@@ -66,6 +66,7 @@ type host struct {
 	load                         Load
 	overflowing                  stages
 	silentUntil                  time.Time
+	released                     int
 }
 
 func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"sync/atomic"
 	"time"
@@ -42,8 +43,8 @@ func openSockets(g group) (Network, error) {
 
 	s := &sockets{group: g, index: iface.Index}
 	var errs [3]error
-	s.member, errs[0] = openSocket(s.family(), unix.SOCK_DGRAM, s.join)
-	s.feeder, errs[1] = openSocket(s.family(), unix.SOCK_DGRAM, s.prepareFeeder)
+	s.member, errs[0] = openSocket(familyOf(g.address), unix.SOCK_DGRAM, s.join)
+	s.feeder, errs[1] = openSocket(familyOf(g.address), unix.SOCK_DGRAM, s.prepareFeeder)
 	s.tap, errs[2] = openSocket(unix.AF_PACKET, unix.SOCK_DGRAM, s.prepareTap)
 	if err := cmp.Or(errs[:]...); err != nil {
 		_ = s.Close() // some are not open
@@ -55,7 +56,11 @@ func openSockets(g group) (Network, error) {
 }
 
 func openSocket(family, kind int, prepare func(fd int) error) (*os.File, error) {
-	fd, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
+	return openSocketFor(family, kind, 0, prepare)
+}
+
+func openSocketFor(family, kind, protocol int, prepare func(fd int) error) (*os.File, error) {
+	fd, err := unix.Socket(family, kind|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, protocol)
 	if err != nil {
 		return nil, err
 	}
@@ -75,8 +80,8 @@ func (s *sockets) Close() error {
 	return errors.Join(s.member.Close(), s.feeder.Close(), s.tap.Close())
 }
 
-func (s *sockets) family() int {
-	if s.address.Is6() {
+func familyOf(address netip.Addr) int {
+	if address.Is6() {
 		return unix.AF_INET6
 	}
 	return unix.AF_INET

@@ -19,26 +19,25 @@ func loadXFRM() {
 	}
 }
 
+func unlimitedLifetime() nl.XfrmLifetimeCfg {
+	return nl.XfrmLifetimeCfg{SoftByteLimit: nl.XFRM_INF, HardByteLimit: nl.XFRM_INF, SoftPacketLimit: nl.XFRM_INF, HardPacketLimit: nl.XFRM_INF}
+}
+
 // DropStrays implements Network with inbound XFRM policies. The kernel checks those after IPVS has taken the packets that
 // it knows, and before TCP resets the rest. Unlike firewall rules they expire, so a crash leaves nothing behind.
 func (s *sockets) DropStrays(services []netip.AddrPort, lasts time.Duration) error {
 	for _, at := range services {
 		policy := &nl.XfrmUserpolicyInfo{
 			Sel: nl.XfrmSelector{
-				Family: unix.AF_INET6, Proto: unix.IPPROTO_TCP, PrefixlenD: uint8(at.Addr().BitLen()),
+				Family: uint16(familyOf(at.Addr())), Proto: unix.IPPROTO_TCP, PrefixlenD: uint8(at.Addr().BitLen()),
 				Dport: nl.Swap16(at.Port()), DportMask: math.MaxUint16,
 			},
-			Lft: nl.XfrmLifetimeCfg{
-				SoftByteLimit: nl.XFRM_INF, HardByteLimit: nl.XFRM_INF, SoftPacketLimit: nl.XFRM_INF, HardPacketLimit: nl.XFRM_INF,
-				HardAddExpiresSeconds: uint64(lasts / time.Second),
-			},
+			Lft: unlimitedLifetime(),
 			Dir: uint8(netlink.XFRM_DIR_IN), Action: uint8(netlink.XFRM_POLICY_BLOCK),
 			Priority: math.MaxUint32, // any IPsec policy comes first
 		}
 		copy(policy.Sel.Daddr[:], at.Addr().AsSlice())
-		if at.Addr().Is4() {
-			policy.Sel.Family = unix.AF_INET
-		}
+		policy.Lft.HardAddExpiresSeconds = uint64(lasts / time.Second)
 
 		request := nl.NewNetlinkRequest(nl.XFRM_MSG_UPDPOLICY, unix.NLM_F_ACK)
 		request.AddData(policy)

@@ -2,7 +2,9 @@ package connsync
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
@@ -23,9 +25,9 @@ const (
 // takeover is the state of both sides. session.mu guards it.
 type takeover struct {
 	graceEnds time.Time
-	// asked wakes offerHandshakes, and offered has the records for adoptHandshakes.
-	asked   chan struct{}
-	offered chan []byte
+	// asked wakes offerHandshakes. begun wakes adoptHandshakes, and offered has its records.
+	asked, begun chan struct{}
+	offered      chan []byte
 }
 
 func (t *takeover) isRecent() bool { return time.Now().Before(t.graceEnds) }
@@ -59,6 +61,7 @@ func (s *session) noteTakeover(silence time.Duration) {
 	if begins {
 		s.cache.beginLearning() // a half-closed connection leaves the cache, and must still win
 		s.announceTakeover()
+		goroutine.Wake(s.takeover.begun)
 	}
 }
 
@@ -107,42 +110,77 @@ func (s *session) offerHandshakes(ctx context.Context) {
 	}
 }
 
-// noteHandshakes handles a peer's handshakes. The caller must hold s.mu.
+// noteHandshakes handles a peer's handshakes. Only during the grace does the cache know every client that has repeated its SYN.
+// The caller must hold s.mu.
 func (s *session) noteHandshakes(c control) {
+	if !s.takeover.isRecent() {
+		return
+	}
+
 	select {
 	case s.takeover.offered <- bytes.Clone(c.records):
 	default:
 	}
 }
 
-// adoptHandshakes gives the kernel the offered connections that are new here, until the context is done.
+// adoptHandshakes covers each takeover, until the context is done.
 func (s *session) adoptHandshakes(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case offered := <-s.takeover.offered:
-			if err := s.feed(ctx, s.adopt(offered)); err != nil && ctx.Err() == nil {
-				s.Log.Warn("could not take over the half-open connections of a director that was silent", "error", err)
-			}
+		case <-s.takeover.begun:
+		}
+
+		if err := s.adoptDuringGrace(ctx); err != nil && ctx.Err() == nil {
+			s.Log.Warn("the clients that connected while the other director was silent may have to wait or try again", "error", err)
 		}
 	}
 }
 
-// adopt returns the records to feed for some handshakes. A client that has repeated its SYN keeps the server that this director has
-// chosen. Only during the grace does the cache know all of those clients.
-func (s *session) adopt(offered []byte) (records []record) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.takeover.isRecent() {
-		return nil
+// adoptDuringGrace gives the kernel the offered connections that are new here, and then the packets that it has dropped for them.
+func (s *session) adoptDuringGrace(ctx context.Context) (failure error) {
+	strays, failure := s.network.HoldStrays(s.Remote())
+	if failure == nil {
+		defer func() { failure = errors.Join(failure, strays.Close()) }()
 	}
 
+	for {
+		s.mu.Lock()
+		left := time.Until(s.takeover.graceEnds)
+		s.mu.Unlock()
+		if left <= 0 && len(s.takeover.offered) == 0 {
+			return failure
+		}
+
+		select {
+		case <-ctx.Done():
+			return failure
+		case <-time.After(left):
+		case offered := <-s.takeover.offered:
+			records, flows := s.adopt(offered)
+			err := s.feed(ctx, records)
+			if err == nil && strays != nil {
+				err = strays.Release(flows)
+			}
+			failure = cmp.Or(failure, err)
+		}
+	}
+}
+
+// adopt returns the records to feed for some handshakes, and their flows. A client that has repeated its SYN keeps the server that this
+// director has chosen.
+func (s *session) adopt(offered []byte) (records []record, flows map[Flow]bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	flows = map[Flow]bool{}
 	for r := range recordsIn(offered) {
 		if r.isHandshake() && !s.cache.knows(r) {
 			s.cache.observe(r, Received, s.now())
 			records = append(records, r.activated(), r) // see Opening.records
+			flows[Flow{r.endpoint(clientEndpoint), r.endpoint(virtualEndpoint)}] = true
 		}
 	}
-	return records
+	return records, flows
 }

@@ -13,6 +13,20 @@ import (
 
 const takeoverSilence = 3600 * time.Millisecond
 
+func (h *host) HoldStrays([]netip.AddrPort) (HeldStrays, error) { return h, nil }
+
+// Release counts the flows whose connections the kernel has.
+func (h *host) Release(flows map[Flow]bool) error {
+	h.lan.locked(func() {
+		for _, r := range h.kernel {
+			if r.isHandshake() && flows[Flow{r.endpoint(clientEndpoint), r.endpoint(virtualEndpoint)}] {
+				h.released++
+			}
+		}
+	})
+	return nil
+}
+
 // wake ends a pause, after which the kernel has forwarded the SYNs of some clients to the second server.
 func (h *host) wake(clients ...int) {
 	h.lan.locked(func() {
@@ -67,6 +81,11 @@ func TestSuccessorAdoptsOnlyTheHandshakesThatItDoesNotKnow(t *testing.T) {
 				t.Errorf("a client that %s is adopted: %t", c.what, got)
 			}
 		}
+		successor.lan.locked(func() {
+			if successor.released != 2 {
+				t.Errorf("the strays of %d adopted connections are released", successor.released)
+			}
+		})
 		for _, h := range []*host{paused, successor} {
 			if _, silent := h.assists(); !silent {
 				t.Error("a director resets unknown connections")
@@ -86,7 +105,9 @@ func TestGraceAfterATakeoverEnds(t *testing.T) {
 
 		paused.wake(1)
 		time.Sleep(Discovery)
-		if late := recordIn("SYN_RECV", 1); successor.adopt(late) != nil || successor.serverOf(1).IsValid() {
+		_ = paused.Send(control{kind: handshakes, from: paused.id, records: recordIn("SYN_RECV", 1)}.encode(testSyncID))
+		time.Sleep(time.Millisecond)
+		if successor.serverOf(1).IsValid() {
 			t.Error("the successor adopts a late handshake")
 		}
 	})

@@ -126,6 +126,15 @@ func (s *socket) DropStrays(services []netip.AddrPort, lasts time.Duration) erro
 	return nil
 }
 
+// HoldStrays implements connsync.Network. A simulated client repeats its packets promptly, so none is kept.
+func (*socket) HoldStrays([]netip.AddrPort) (connsync.HeldStrays, error) { return noStrays{}, nil }
+
+type noStrays struct{}
+
+func (noStrays) Release(map[connsync.Flow]bool) error { return nil }
+
+func (noStrays) Close() error { return nil }
+
 // DropsStrays reports whether the host drops a TCP packet of an unknown connection to the service. Otherwise it resets
 // the connection.
 func (h *Host) DropsStrays(service netip.AddrPort) bool {
