@@ -19,7 +19,8 @@ const (
 	// successor has the connection itself.
 	takeoverGrace = 5 * time.Second
 	// maxOffers is the number of messages with handshakes that may wait. The next hello asks for them again.
-	maxOffers = 256
+	maxOffers                    = 256
+	offersPerRequest, offerPause = 3, 150 * time.Millisecond
 )
 
 // takeover is the state of both sides. session.mu guards it.
@@ -89,25 +90,33 @@ func (s *session) offerHandshakes(ctx context.Context) {
 		case <-s.takeover.asked:
 		}
 
-		offer := control{kind: handshakes, from: s.id}
-		flush := func() {
-			if len(offer.records) > 0 {
-				_ = s.network.Send(offer.encode(s.syncID)) // the successor asks again
-				offer.records = offer.records[:0]
-			}
+		// The kernel may still be working through its queue.
+		for range offersPerRequest {
+			s.sendHandshakes(ctx)
+			sleep(ctx, offerPause)
 		}
-
-		s.visitTable(ctx, func(e conntable.Entry, r record) {
-			if !e.Local || !r.isHandshake() {
-				return
-			}
-			if len(offer.records)+len(r) > maxPayload {
-				flush()
-			}
-			offer.records = append(offer.records, r...)
-		})
-		flush()
 	}
+}
+
+func (s *session) sendHandshakes(ctx context.Context) {
+	offer := control{kind: handshakes, from: s.id}
+	flush := func() {
+		if len(offer.records) > 0 {
+			_ = s.network.Send(offer.encode(s.syncID)) // the successor asks again
+			offer.records = offer.records[:0]
+		}
+	}
+
+	s.visitTable(ctx, func(e conntable.Entry, r record) {
+		if !e.Local || !r.isHandshake() {
+			return
+		}
+		if len(offer.records)+len(r) > maxPayload {
+			flush()
+		}
+		offer.records = append(offer.records, r...)
+	})
+	flush()
 }
 
 // noteHandshakes handles a peer's handshakes. Only during the grace does the cache know every client that has repeated its SYN.
@@ -158,14 +167,23 @@ func (s *session) adoptDuringGrace(ctx context.Context) (failure error) {
 			return failure
 		case <-time.After(left):
 		case offered := <-s.takeover.offered:
-			records, flows := s.adopt(offered)
-			err := s.feed(ctx, records)
-			if err == nil && strays != nil {
-				err = strays.Release(flows)
-			}
-			failure = cmp.Or(failure, err)
+			failure = cmp.Or(failure, s.feedAdopted(ctx, offered, strays))
 		}
 	}
+}
+
+// feedAdopted handles one offer. strays is nil if they cannot be held.
+func (s *session) feedAdopted(ctx context.Context, offered []byte, strays HeldStrays) error {
+	records, flows := s.adopt(offered)
+	if err := s.feed(ctx, records); err != nil || len(records) == 0 || strays == nil {
+		return err
+	}
+
+	// A stray that comes too early is reset. The daemon has finished with a message only when it has read the next one.
+	if err := s.feed(ctx, records[len(records)-1:]); err != nil {
+		return err
+	}
+	return strays.Release(flows)
 }
 
 // adopt returns the records to feed for some handshakes, and their flows. A client that has repeated its SYN keeps the server that this
