@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/binary"
 	"maps"
-	"net/netip"
 	"slices"
 	"sync"
 	"time"
@@ -72,15 +71,15 @@ func (s *session) closeInherited(ctx context.Context, gone map[serverKey]bool) {
 		if len(closing) == 0 || s.feed(ctx, closing) != nil || !sleep(ctx, closeInterval) {
 			return
 		}
-		closing = s.survivors(closing)
+		closing = s.survivors(closing) // feeding any other would create it again
 	}
 }
 
-// survivors returns the records of the connections that the kernel still has. Feeding any other would create it again.
+// survivors returns the records of the connections that the kernel has.
 func (s *session) survivors(records []record) (left []record) {
-	byEndpoints := map[[2]netip.AddrPort]record{}
+	byFlow := map[Flow]record{}
 	for _, r := range records {
-		byEndpoints[[2]netip.AddrPort{r.endpoint(clientEndpoint), r.endpoint(virtualEndpoint)}] = r
+		byFlow[r.flow()] = r
 	}
 
 	began := time.Now()
@@ -88,7 +87,7 @@ func (s *session) survivors(records []record) (left []record) {
 		if time.Since(began) > seedTimeout {
 			break
 		}
-		if r, found := byEndpoints[[2]netip.AddrPort{e.Client, e.Virtual}]; found {
+		if r, found := byFlow[Flow{e.Client, e.Virtual}]; found {
 			left = append(left, r)
 		}
 	}

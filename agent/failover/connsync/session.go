@@ -158,7 +158,7 @@ func newSession(c Config, n Network, syncID uint8, services *services) *session 
 		peers:        map[peerID]*peer{},
 		early:        map[key]struct{}{},
 		move:         moveState{begun: make(chan struct{}, 1)},
-		takeover:     takeover{begun: make(chan struct{}, 1), asked: make(chan struct{}, 1), offered: make(chan []byte, maxOffers)},
+		takeover:     takeover{asked: make(chan struct{}, 1), wake: make(chan struct{}, 1)},
 		requests:     requests{wake: make(chan struct{}, 1)},
 		translations: translations{waiting: newQueue(), copying: newQueue(), wake: make(chan struct{}, 1)},
 	}

@@ -1,10 +1,10 @@
 package connsync
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
@@ -18,17 +18,19 @@ const (
 	// takeoverGrace outlasts the 4 s within which a client repeats a SYN that it has sent before the takeover. After that, the
 	// successor has the connection itself.
 	takeoverGrace = 5 * time.Second
-	// maxOffers is the number of messages with handshakes that may wait. The next hello asks for them again.
-	maxOffers                    = 256
+	// maxOffered bounds the bytes of the offers that wait. The next one repeats the others.
+	maxOffered = 1 << 20
+
 	offersPerRequest, offerPause = 3, 150 * time.Millisecond
 )
 
 // takeover is the state of both sides. session.mu guards it.
 type takeover struct {
 	graceEnds time.Time
-	// asked wakes offerHandshakes. begun wakes adoptHandshakes, and offered has its records.
-	asked, begun chan struct{}
-	offered      chan []byte
+	// offered has the records for adoptHandshakes.
+	offered []byte
+	// asked wakes offerHandshakes, and wake adoptHandshakes.
+	asked, wake chan struct{}
 }
 
 func (t *takeover) isRecent() bool { return time.Now().Before(t.graceEnds) }
@@ -62,7 +64,7 @@ func (s *session) noteTakeover(silence time.Duration) {
 	if begins {
 		s.cache.beginLearning() // a half-closed connection leaves the cache, and must still win
 		s.announceTakeover()
-		goroutine.Wake(s.takeover.begun)
+		goroutine.Wake(s.takeover.wake)
 	}
 }
 
@@ -122,13 +124,9 @@ func (s *session) sendHandshakes(ctx context.Context) {
 // noteHandshakes handles a peer's handshakes. Only during the grace does the cache know every client that has repeated its SYN.
 // The caller must hold s.mu.
 func (s *session) noteHandshakes(c control) {
-	if !s.takeover.isRecent() {
-		return
-	}
-
-	select {
-	case s.takeover.offered <- bytes.Clone(c.records):
-	default:
+	if t := &s.takeover; t.isRecent() && len(t.offered) < maxOffered {
+		t.offered = append(t.offered, c.records...)
+		goroutine.Wake(t.wake)
 	}
 }
 
@@ -138,7 +136,7 @@ func (s *session) adoptHandshakes(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-s.takeover.begun:
+		case <-s.takeover.wake:
 		}
 
 		if err := s.adoptDuringGrace(ctx); err != nil && ctx.Err() == nil {
@@ -154,51 +152,67 @@ func (s *session) adoptDuringGrace(ctx context.Context) (failure error) {
 		defer func() { failure = errors.Join(failure, strays.Close()) }()
 	}
 
+	var unreleased []record
+	for offered := s.awaitOffers(ctx); offered != nil; offered = s.awaitOffers(ctx) {
+		adopted := s.adopt(offered)
+
+		var records []record
+		for _, r := range adopted {
+			records = append(records, r.activated(), r) // see Opening.records
+		}
+		err := s.feed(ctx, records)
+
+		if unreleased = append(unreleased, adopted...); err == nil && strays != nil && len(unreleased) > 0 {
+			unreleased, err = s.release(strays, unreleased)
+		}
+		failure = cmp.Or(failure, err)
+	}
+	return failure
+}
+
+// awaitOffers returns the records of all pending offers, or nil at the end of the grace.
+func (s *session) awaitOffers(ctx context.Context) []byte {
 	for {
 		s.mu.Lock()
-		left := time.Until(s.takeover.graceEnds)
+		offered, left := s.takeover.offered, time.Until(s.takeover.graceEnds)
+		s.takeover.offered = nil
 		s.mu.Unlock()
-		if left <= 0 && len(s.takeover.offered) == 0 {
-			return failure
-		}
 
+		if offered != nil || left <= 0 {
+			return offered
+		}
 		select {
 		case <-ctx.Done():
-			return failure
+			return nil
 		case <-time.After(left):
-		case offered := <-s.takeover.offered:
-			failure = cmp.Or(failure, s.feedAdopted(ctx, offered, strays))
+		case <-s.takeover.wake:
 		}
 	}
 }
 
-// feedAdopted handles one offer. strays is nil if they cannot be held.
-func (s *session) feedAdopted(ctx context.Context, offered []byte, strays HeldStrays) error {
-	records, flows := s.adopt(offered)
-	if err := s.feed(ctx, records); err != nil || len(records) == 0 || strays == nil {
-		return err
-	}
-
-	// A stray that comes too early is reset. The daemon has finished with a message only when it has read the next one.
-	if err := s.feed(ctx, records[len(records)-1:]); err != nil {
-		return err
-	}
-	return strays.Release(flows)
-}
-
-// adopt returns the records to feed for some handshakes, and their flows. A client that has repeated its SYN keeps the server that this
-// director has chosen.
-func (s *session) adopt(offered []byte) (records []record, flows map[Flow]bool) {
+// adopt caches the handshakes that are new, and returns them. A client that has repeated its SYN keeps the server that this director
+// has chosen.
+func (s *session) adopt(offered []byte) (adopted []record) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	flows = map[Flow]bool{}
 	for r := range recordsIn(offered) {
 		if r.isHandshake() && !s.cache.knows(r) {
 			s.cache.observe(r, Received, s.now())
-			records = append(records, r.activated(), r) // see Opening.records
-			flows[Flow{r.endpoint(clientEndpoint), r.endpoint(virtualEndpoint)}] = true
+			adopted = append(adopted, r)
 		}
 	}
-	return records, flows
+	return adopted
 }
+
+// release passes on the strays of the connections that the kernel has, and returns the others. Their strays would be reset, because
+// the policies do not apply to what this host sends.
+func (s *session) release(strays HeldStrays, connections []record) (left []record, _ error) {
+	known := map[Flow]bool{}
+	for _, r := range s.survivors(connections) {
+		known[r.flow()] = true
+	}
+	return slices.DeleteFunc(connections, func(r record) bool { return known[r.flow()] }), strays.Release(known)
+}
+
+func (r record) flow() Flow { return Flow{r.endpoint(clientEndpoint), r.endpoint(virtualEndpoint)} }
