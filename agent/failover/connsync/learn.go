@@ -20,9 +20,10 @@ const (
 	// A request is repeated after requestTimeout, up to requestAttempts times without progress.
 	requestTimeout  = 250 * time.Millisecond
 	requestAttempts = 20
-	// firstStreamWait is how long a new session of derived sync keeps asking its only peer. That peer gets the requests only once it has
-	// opened this director's stream, which takes a while after a slow boot. Giving up lets the director preempt without any connection.
-	firstStreamWait = 15 * time.Second
+	// streamWait is how long derived sync keeps asking its only peer after it has begun to read it. That peer gets the requests only once it
+	// has opened this director's stream, which takes a while after a slow boot or a pause. Giving up lets the director preempt without its
+	// connections.
+	streamWait = 15 * time.Second
 	// missedHello is how long after a peer's hello the next one is overdue.
 	missedHello = 3 * helloInterval / 2
 	// retryInterval is the pause after a failed transfer.
@@ -223,7 +224,7 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 			return err
 		}
 
-		if attempts >= requestAttempts && !s.awaitsFirstStream(from) {
+		if attempts >= requestAttempts && !s.awaitsStream(from) {
 			return errors.New("it does not respond")
 		}
 		if hasBegun := first > 0; !hasBegun && s.noteUnanswered(from) {
@@ -234,14 +235,14 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 	return nil
 }
 
-// awaitsFirstStream reports whether a peer may be about to read its requests. With several peers, another one gets the turn instead.
-func (s *session) awaitsFirstStream(id peerID) bool {
+// awaitsStream reports whether a peer may be about to read its requests. With several peers, another one gets the turn instead.
+func (s *session) awaitsStream(id peerID) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	p := s.peers[id]
 	isOnlyPeer := p != nil && p.isAlive() && len(s.peers) == 1
-	return s.isDerived() && !s.learned && isOnlyPeer && s.now() < firstStreamWait
+	return s.isDerived() && isOnlyPeer && s.now()-s.resumed < streamWait
 }
 
 // fetched is what the kernel needs from the chunks of one request.

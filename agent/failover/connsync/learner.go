@@ -85,6 +85,8 @@ type State struct {
 	Learned bool
 	// Alone means that it receives no hellos. keepalived sends none.
 	Alone bool
+	// JustLostPeers means that derived sync has been Alone for only a few seconds, not counting a pause of this director.
+	JustLostPeers bool
 	// PeersBehind means that every known peer lacks connections.
 	PeersBehind bool
 	// BlockedIn and BlockedOut mean that this host's firewall drops sync messages.

@@ -96,7 +96,11 @@ type session struct {
 	sequence uint32
 	// greeted is when the last hello was sent out of turn, and heard when the last one of any peer arrived.
 	greeted, heard time.Time
-	seeded         bool
+	// unheardFor counts this director's hellos since then, which leaves out its own pauses.
+	unheardFor int
+	// resumed is when a partner's stream last opened.
+	resumed time.Duration
+	seeded  bool
 	// early has the connections that were reported before the kernel was prepared for them. It is nil once it has them.
 	early map[key]struct{}
 	// learned is set once this director has the connections of a peer.
@@ -231,6 +235,7 @@ func (s *session) tick() error {
 	defer s.mu.Unlock()
 
 	s.sequence++
+	s.unheardFor++
 	if s.sequence%expireEvery == 0 {
 		s.cache.expire(s.now())
 		maps.DeleteFunc(s.peers, func(_ peerID, p *peer) bool { return !p.isAlive() && !p.isDue() })
@@ -268,6 +273,7 @@ func (s *session) handle(message []byte, how Arrival) {
 
 	switch how {
 	case Resumed:
+		s.resumed = s.now()
 		for _, p := range s.peers {
 			p.retry = s.began // its next hello starts a transfer
 		}
@@ -364,7 +370,7 @@ func (s *session) handleHello(c control) {
 		p = &peer{}
 		s.peers[c.from] = p
 	}
-	p.lastHello, s.heard = time.Now(), time.Now()
+	p.lastHello, s.heard, s.unheardFor = time.Now(), time.Now(), 0
 	p.sequence = c.first
 	if c.kind != helloBehind {
 		p.behindSince = time.Time{}
@@ -448,6 +454,7 @@ func (s *session) state() State {
 	// The partners' snapshots show whether a peer is worth waiting for.
 	if s.isDerived() {
 		state.Derived, state.Age, state.Learning = true, s.now(), state.Learning && !state.Alone
+		state.JustLostPeers = state.Alone && !s.heard.IsZero() && s.unheardFor < int(streamWait/helloInterval)
 	}
 	return state
 }
