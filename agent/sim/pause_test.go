@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/model/edit"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/testmark"
 )
 
@@ -81,6 +82,24 @@ func TestPausedDirectorBreaksNoConnection(t *testing.T) {
 				})
 			})
 		}
+	}
+}
+
+func TestWokenDirectorWaitsForTheStreamsToReopen(t *testing.T) {
+	for name, fault := range map[string]edit.FaultKind{"its own": edit.CannotRead, "the successor's": edit.Unreadable} {
+		t.Run(name, func(t *testing.T) {
+			withSynced(t, nil, func(c *cluster) {
+				defer c.connectEvery(500 * time.Millisecond)()
+
+				c.must(c.d1.SetFault(fault, true))
+				c.d1.pause(6 * time.Second)
+				time.Sleep(7 * time.Second)
+				c.expectHolder("d2")
+
+				c.must(c.d1.SetFault(fault, false))
+				c.awaitHolder(c.d1)
+			})
+		})
 	}
 }
 

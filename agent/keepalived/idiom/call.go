@@ -83,7 +83,7 @@ func (w *walker) applyBuiltin(s step) {
 		w.dir = s.absolute(first(s.operands()))
 	case "shift":
 		count, err := strconv.Atoi(first(s.operands()))
-		if err != nil {
+		if err != nil || count < 0 {
 			count = 1
 		}
 		arguments := rest(w.parameters)
