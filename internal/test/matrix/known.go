@@ -12,7 +12,7 @@ type knownFailure struct {
 
 var knownFailures = []knownFailure{
 	{
-		cause:   "the kernel reports new connections to sync only after up to 2 s, so a crash loses them",
+		cause:   "the kernel reports new connections to sync in groups of ten, so a crash loses the last group",
 		kinds:   []Kind{BreaksNew},
 		appears: func(r Row) bool { return r.Has(Lasting) && r.Has(Crash) },
 	},
