@@ -240,7 +240,7 @@ func (a *assembler) assembleVRRP() {
 		FailsInRestart: s.Checker.FailsInRestart,
 		WasFailedOver:  s.Failovers.Has,
 
-		LeavesAfterPause: func(instance string) bool { return s.Learner.HasPeers() && a.applier.OnlyBalances(instance) },
+		LeavesAfterPause: a.newPauseRule(),
 
 		OnAcquiring: s.Acquiring,
 		OnReleasing: s.Releasing,

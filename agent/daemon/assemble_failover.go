@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
@@ -395,6 +396,24 @@ func (a *assembler) assembleConnectionSync() {
 			return state.Running, state.Obstacle
 		},
 	})
+}
+
+// newPauseRule returns vrrp.Config.LeavesAfterPause.
+func (a *assembler) newPauseRule() func(instance string) bool {
+	s := a.sys
+	local := &system.LocalClients{
+		Survey:  func() ([]netip.Addr, error) { return s.Host.Served(s.Running().InstanceVIPs()) },
+		Changed: func() { s.Engine.Trigger() },
+	}
+
+	return func(instance string) bool {
+		if !s.Learner.HasPeers() || !a.applier.OnlyBalances(instance) {
+			return false
+		}
+
+		d := s.Running()
+		return !slices.ContainsFunc(d.GroupOf(instance), func(member string) bool { return local.UseAny(d.VRRPInstances[member].VIPs()) })
+	}
 }
 
 // assembleWitness constructs the witness, and the rollback of writes that relies on its evidence.

@@ -52,7 +52,7 @@ func (c *cluster) connectEvery(interval time.Duration) (expectIntact func()) {
 func TestPausedDirectorBreaksNoConnection(t *testing.T) {
 	// With adverts every 500 ms, a takeover needs a pause of 1.3 to 1.8 s.
 	const ms = time.Millisecond
-	lengths := []time.Duration{1000 * ms, 1400 * ms, 1600 * ms, 1800 * ms, 2000 * ms, 2500 * ms, 4000 * ms, 30000 * ms}
+	lengths := []time.Duration{1000 * ms, 1400 * ms, 1450 * ms, 1500 * ms, 1550 * ms, 1600 * ms, 1800 * ms, 2000 * ms, 2500 * ms, 4000 * ms, 30000 * ms}
 
 	for name, additions := range map[string][]addition{
 		"pair": nil, "multicast": {settings(multicastSync)}, "persistence": {persistent}, "trio": {thirdMember},

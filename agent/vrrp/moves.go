@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/election"
+	"github.com/lvs-director/terraform-provider-lvs/agent/vrrp/internal/packet"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,21 +21,37 @@ type Move struct {
 	Peer netip.Addr
 	// Requested means that the addresses leave because of Engine.Failover.
 	Requested bool
-	// Silence is for how long the predecessor has sent no advert, if that causes the arrival. Otherwise it is 0.
+	// Silence is for how long the predecessor has not advertised itself as active, if that is long enough to be a failure. Otherwise it is 0.
 	Silence time.Duration
 }
 
 // lastPeer is the sender of the latest advert.
 type lastPeer struct {
 	source netip.Addr
-	// at is the time of that advert. aliveUntil precedes any takeover that the sender's silence causes.
-	at, aliveUntil time.Duration
+	// aliveUntil precedes any takeover that the sender's silence causes.
+	aliveUntil time.Duration
+	// activeAt is the time of the latest advert that was no resignation, and activeUntil the aliveUntil of that one.
+	activeAt, activeUntil time.Duration
 }
 
 func (p *lastPeer) observe(now time.Duration, ev election.Event) {
-	if a, isAdvert := ev.(election.Advert); isAdvert {
-		*p = lastPeer{source: a.Source, at: now, aliveUntil: now + 2*a.Interval + a.Interval/2}
+	a, isAdvert := ev.(election.Advert)
+	if !isAdvert {
+		return
 	}
+
+	p.source, p.aliveUntil = a.Source, now+2*a.Interval+a.Interval/2
+	if a.Priority != packet.PriorityStop {
+		p.activeAt, p.activeUntil = now, p.aliveUntil
+	}
+}
+
+// silence returns Move.Silence. A router that wakes from a pause may resign before a backup has taken over.
+func (p *lastPeer) silence(now time.Duration) time.Duration {
+	if p.activeUntil == 0 || now < p.activeUntil {
+		return 0
+	}
+	return now - p.activeAt
 }
 
 func (p *lastPeer) ifAlive(now time.Duration) netip.Addr {

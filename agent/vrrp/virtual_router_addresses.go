@@ -14,9 +14,7 @@ func (r *virtualRouter) acquireAddresses(l *eventLoop, now time.Duration) {
 	w := *r.desired.Load()
 	w.active = true
 	w.move = r.moveWith(r.lastPeer.ifAlive(now))
-	if r.lastPeer.isSilent(now) {
-		w.move.Silence = now - r.lastPeer.at
-	}
+	w.move.Silence = r.lastPeer.silence(now)
 	w.takeovers++
 	w.inService = r.inService
 	w.quiet = false

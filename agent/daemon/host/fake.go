@@ -70,6 +70,7 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		UnresolvedNeighbors: func(string) int { return 0 },
 		UseOwnSource:        func(map[spec.Family][]string) error { return nil },
 		Clients:             func([]netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error) { return nil, nil },
+		Served:              func(map[netip.Addr]bool) ([]netip.Addr, error) { return nil, nil },
 		Trace:               traceNothing,
 	}, err
 }

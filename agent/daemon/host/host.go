@@ -86,8 +86,9 @@ type Host struct {
 	RecentNeighbors     func(iface string) ([]netip.Addr, error)
 	UnresolvedNeighbors func(iface string) int
 	UseOwnSource        func(interfaces map[spec.Family][]string) error
-	// Clients is sockdiag.Clients, and Trace is the method of vipprobe.Prober.
+	// Clients and Served are those of sockdiag, and Trace is the method of vipprobe.Prober.
 	Clients func(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error)
+	Served  func(local map[netip.Addr]bool) ([]netip.Addr, error)
 	Trace   func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
 
 	// The following are passed to components, which treat nil as absent.

@@ -116,6 +116,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		PrepareReset: resetter.Prepare,
 		CloseSockets: sockdiag.Close,
 		Clients:      sockdiag.Clients,
+		Served:       sockdiag.Served,
 		Detours:      detours,
 
 		Prober: probe.Network{

@@ -39,6 +39,7 @@ func (s *session) watchInherited(ctx context.Context) {
 		handled := map[spec.ServerKey]bool{}
 		for end := time.Now().Add(inheritedWatch); time.Now().Before(end); {
 			if gone := s.findGone(ctx, handled); len(gone) > 0 {
+				s.endGrace()
 				closing.Go(func() { s.closeInherited(ctx, gone) })
 			}
 			if !sleep(ctx, inheritedPoll) {

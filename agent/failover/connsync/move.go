@@ -173,7 +173,7 @@ func (s *session) assistOnce(ctx context.Context) {
 	reporting.Go(func() { s.reportOpenings(ctx) })
 
 	for warned := false; ; {
-		if err := s.network.DropStrays(s.Remote(), silenceLasts); err != nil && !warned {
+		if err := s.network.DropStrays(s.Remote(), s.strayPeriod()); err != nil && !warned {
 			warned = true
 			s.Log.Warn("cannot suppress resets; a failover may break a connection that opens at the same moment", "error", err)
 		}

@@ -68,6 +68,32 @@ func (s *session) noteTakeover(silence time.Duration) {
 	}
 }
 
+// strayPeriod returns for how long the kernel is to drop strays. That delays the resets of connections that a crash has lost, so it
+// outlasts the grace only until the next renewal.
+func (s *session) strayPeriod() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if !s.takeover.isRecent() {
+		return silenceLasts
+	}
+	return min(silenceLasts, time.Until(s.takeover.graceEnds)+2*renewSilence)
+}
+
+// endGrace lets the resets of a dead server's clients through within seconds. The policies cannot tell them from other strays.
+func (s *session) endGrace() {
+	s.mu.Lock()
+	wasRecent := s.takeover.isRecent()
+	if wasRecent {
+		s.takeover.graceEnds, s.move.assistUntil = time.Now(), time.Now()
+	}
+	s.mu.Unlock()
+
+	if wasRecent {
+		_ = s.network.DropStrays(s.Remote(), time.Second) // assistOnce has reported a failure
+	}
+}
+
 // announceTakeover asks the other directors for their handshakes during the grace. The caller must hold s.mu.
 func (s *session) announceTakeover() {
 	if s.takeover.isRecent() {

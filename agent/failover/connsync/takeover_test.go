@@ -94,7 +94,7 @@ func TestGraceAfterATakeoverEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		paused, successor := pausedPair(t)
-		time.Sleep(takeoverGrace + silenceLasts)
+		time.Sleep(takeoverGrace + 2*renewSilence)
 		if watches, silent := successor.assists(); watches || silent {
 			t.Error("the successor still assists")
 		}
@@ -105,6 +105,20 @@ func TestGraceAfterATakeoverEnds(t *testing.T) {
 		time.Sleep(time.Millisecond)
 		if successor.serverOf(1).IsValid() {
 			t.Error("the successor adopts a late handshake")
+		}
+	})
+}
+
+func TestDeadServerEndsTheGrace(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		_, successor := pausedPair(t)
+		time.Sleep(renewSilence / 2)
+		successor.endGrace()
+
+		time.Sleep(time.Second)
+		if watches, silent := successor.assists(); watches || silent {
+			t.Error("the successor still assists")
 		}
 	})
 }

@@ -79,6 +79,17 @@ func Clients(local []netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error
 	return clients, err
 }
 
+// Served returns those of some local addresses that have an established connection, in order. It omits the same programs as Clients.
+func Served(local map[netip.Addr]bool) (served []netip.Addr, _ error) {
+	sockets, err := list(established, func(s Socket) bool { return s.Remote.Addr() != s.Local.Addr() && local[s.Local.Addr()] })
+	for _, s := range sockets {
+		served = append(served, s.Local.Addr())
+	}
+
+	slices.SortFunc(served, netip.Addr.Compare)
+	return slices.Compact(served), err
+}
+
 // Close aborts the established connections whose local end is one of some endpoints, and returns their number. A process
 // can see for itself that a connection in another state has ended.
 func Close(local []netip.AddrPort) (closed int, _ error) {

@@ -71,6 +71,8 @@ type Machine struct {
 	// A snapshot omits vacancy and silence, because no advert or verdict arrives during a handover.
 	vacancy vacancy
 	silence silence
+	// It also omits pause, which lasts for a moment.
+	pause pause
 
 	// rejoinsFrom is when Rejoin has an effect again.
 	rejoinsFrom time.Duration
@@ -104,7 +106,7 @@ func NewMachine(p Parameters) *Machine {
 func (m *Machine) Step(now time.Duration, ev Event) []Action {
 	m.actions = m.actions[:0]
 
-	m.noticePause(now)
+	m.noticePause(now, ev)
 	m.listen(now)
 
 	switch ev := ev.(type) {

@@ -7,16 +7,32 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// pause is a silence after which a router cannot tell whether it has a successor. That depends on the backups' priorities. So it reads
+// its queue until listensUntil, and then sends its advert. The zero value means that there is none.
+type pause struct{ silence, listensUntil time.Duration }
+
+const (
+	// Every working backup has taken over after certainTakeover intervals.
+	certainTakeover = 4
+	// A router listens for a share of its interval, and at most for maxListening. A backup may take over meanwhile.
+	listeningShare, maxListening = 8, 125 * time.Millisecond
+)
+
 // noticePause runs before each event, so that a router whose process or host was stopped does not act on what it knew before.
-func (m *Machine) noticePause(now time.Duration) {
+func (m *Machine) noticePause(now time.Duration, ev Event) {
 	isActive := m.state == spec.InstanceActive
 	silence := now - m.deadline + m.params.Interval
 	m.silentFor = 0
 
-	switch {
-	case isActive && m.leavesAfter(silence):
+	if isActive && m.leavesAfter(silence) {
+		m.pause = pause{silence: silence, listensUntil: now + min(m.params.Interval/listeningShare, maxListening)}
+		m.deadline = m.pause.listensUntil
+	}
+
+	switch isListening := isActive && now < m.pause.listensUntil; {
+	case isListening && (showsSuccessor(ev) || m.pause.silence >= certainTakeover*m.params.Interval):
 		// Priority 0 makes a successor respond and announce the VIPs again. Without one, the router never gives them up.
-		m.silentFor = silence
+		m.silentFor, m.pause = m.pause.silence, pause{}
 		m.resign(now)
 
 	case m.wasSuspended(now):
@@ -28,6 +44,11 @@ func (m *Machine) noticePause(now time.Duration) {
 		}
 		m.toBackup(now, m.activeInterval)
 	}
+}
+
+func showsSuccessor(ev Event) bool {
+	a, isAdvert := ev.(Advert)
+	return isAdvert && a.Priority > lowestPriority // a deaf router sends that one
 }
 
 // leavesAfter reports whether an active router must look for a successor before it sends another advert. No backup of a lower

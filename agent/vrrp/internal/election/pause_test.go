@@ -39,7 +39,8 @@ func TestFirstStepAfterAPause(t *testing.T) {
 	}{
 		"too short for a takeover":         {asIs, tooShort, Timer{}, []Action{SendAdvert{150}}},
 		"the successor's advert is queued": {asIs, short, successorAdvert, []Action{SendAdvert{0}, ReleaseAfterTakeover{}}},
-		"no advert is queued":              {asIs, short, Timer{}, []Action{SendAdvert{0}}},
+		"no advert is queued":              {asIs, short, Timer{}, nil},
+		"every backup has taken over":      {asIs, 4 * time.Second, Timer{}, []Action{SendAdvert{0}}},
 		"a long pause":                     {asIs, long, Timer{}, []Action{SendAdvert{0}}},
 		"a proxy":                          {forProxy, short, successorAdvert, []Action{SendAdvert{150}, Announce{}}},
 		"a proxy after a long pause":       {forProxy, long, Timer{}, []Action{SendAdvert{0}, Release{}}},
@@ -52,6 +53,25 @@ func TestFirstStepAfterAPause(t *testing.T) {
 		if stays := m.State() == spec.InstanceActive; stays != (m.SilentFor() == 0) || !stays && m.SilentFor() != c.silence {
 			t.Errorf("%s: the router is %s, and reports a silence of %s", name, m.State(), m.SilentFor())
 		}
+	}
+}
+
+func TestRouterListensAfterAPauseThatMayHaveCausedATakeover(t *testing.T) {
+	const silence = 3500 * time.Millisecond
+
+	m := balancing(func(*Parameters) {})
+	m.Step(silence, Timer{})
+	if m.Step(silence+maxListening/2, successorAdvert); m.State() != spec.InstanceBackup || m.SilentFor() != silence {
+		t.Errorf("after a successor's advert, the router is %s, and reports a silence of %s", m.State(), m.SilentFor())
+	}
+
+	m = balancing(func(*Parameters) {})
+	m.Step(silence, Timer{})
+	if got := m.Step(silence+maxListening, Timer{}); !slices.Equal(got, []Action{SendAdvert{150}}) {
+		t.Errorf("without an advert, the actions are %#v", got)
+	}
+	if m.Step(silence+2*maxListening, successorAdvert); m.State() != spec.InstanceActive {
+		t.Errorf("after a later advert, the router is %s", m.State())
 	}
 }
 

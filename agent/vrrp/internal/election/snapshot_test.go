@@ -62,7 +62,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 		nextAnnouncement: at + 5,
 		announcementDue:  true,
 	}
-	omitted := map[string]bool{"actions": true, "silentFor": true, "vacancy": true, "silence": true}
+	omitted := map[string]bool{"actions": true, "silentFor": true, "pause": true, "vacancy": true, "silence": true}
 	fields := reflect.ValueOf(m).Elem()
 	for i := range fields.NumField() {
 		if name := fields.Type().Field(i).Name; fields.Field(i).IsZero() && !omitted[name] {
