@@ -86,7 +86,7 @@ func TestMachineState_IsComplete(t *testing.T) {
 	if diff := cmp.Diff(
 		m,
 		RestoreMachine(got),
-		cmp.AllowUnexported(Machine{}, vacancy{}, silence{}),
+		cmp.AllowUnexported(Machine{}, pause{}, vacancy{}, silence{}),
 		cmp.Comparer(func(a, b netip.Addr) bool { return a == b }),
 	); diff != "" {
 		t.Error(diff)
