@@ -34,7 +34,8 @@ var setups = map[string]setup{
 	})},
 	"ipv6": {label: "with IPv6, ", service: netip.MustParseAddrPort("[2001:db8::100]:80"), edits: slices.Concat(plainChecks, []string{
 		"https://192.0.2.", "https://192.0.2.", // the API stays
-		"192.0.2.100/24", "2001:db8::100/64",
+		`"192.0.2.100/24"`, `"fe80::33/64", "2001:db8::100/64"`,
+		"192.0.2.100/24", "fe80::33/64\n2001:db8::100/64",
 		"192.0.2.", "2001:db8::",
 	})},
 }
