@@ -118,6 +118,9 @@ func betweenChecks(_ context.Context, s *site) error {
 
 func betweenAdverts(_ context.Context, s *site) error {
 	defer time.Sleep(advertInterval / 2)
+	if s.service.Addr().Is6() {
+		return s.Client.AwaitIPv6Advert(3 * advertInterval)
+	}
 	return s.Client.AwaitAdvert(3 * advertInterval)
 }
 
