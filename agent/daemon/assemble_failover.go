@@ -403,7 +403,7 @@ func (a *assembler) newPauseRule() func(instance string) bool {
 	s := a.sys
 	local := &system.LocalClients{
 		Survey:  func() ([]netip.Addr, error) { return s.Host.Served(s.Running().InstanceVIPs()) },
-		Changed: func() { s.Engine.Trigger() },
+		Changed: s.Waker(system.LocalClientsChanged),
 	}
 
 	return func(instance string) bool {

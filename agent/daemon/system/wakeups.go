@@ -43,6 +43,7 @@ const (
 	PathInDoubt
 	ProbationChanged
 	ConnectionsChanged
+	LocalClientsChanged
 
 	ServiceEvent
 	TrackerEvent
@@ -82,21 +83,22 @@ var wakeups = [causeCount][]sleeper{
 
 	// VRRP and BGP change.
 	InstanceChanged:   {settings, presenceChecks, witnessRound, neighborRound},
-	InstanceElected:   {yielder, lineageReview},           // the VIPs may have come to the wrong director
-	PriorityChanged:   {snapshotCache, yielder},           // a director that has failed over does not preempt
-	PreemptionAwaited: {gate, neighborRound, derivedSync}, // the link may just have returned
+	InstanceElected:   {yielder, lineageReview, syncGrace}, // the VIPs may have come to the wrong director, or a silent one is back
+	PriorityChanged:   {snapshotCache, yielder},            // a director that has failed over does not preempt
+	PreemptionAwaited: {gate, neighborRound, derivedSync},  // the link may just have returned
 	SuccessionChanged: {arbiter},
 	AdvertsInDoubt:    {relayDoubt, neighborRound},
 	SessionChanged:    {announcer},
 	AnycastAwaited:    {gate}, // an address is joining, or has yielded and will join again
 
 	// The evidence changes. That causes no event, so the snapshot has to be told.
-	StatusChanged:      {snapshotCache, tenureRecord},
-	NetworkChanged:     {snapshotCache, tenureRecord, arbiter, yielder, gate},
-	FenceChanged:       {engine, trackerRanking}, // follows StatusChanged, once the fenced sessions are reset
-	PathInDoubt:        {snapshotCache, tenureRecord, yielder},
-	ProbationChanged:   {snapshotCache, tenureRecord, gate},
-	ConnectionsChanged: {snapshotCache, gate, announcer}, // a director that learns connections neither preempts nor announces
+	StatusChanged:       {snapshotCache, tenureRecord},
+	NetworkChanged:      {snapshotCache, tenureRecord, arbiter, yielder, gate},
+	FenceChanged:        {engine, trackerRanking}, // follows StatusChanged, once the fenced sessions are reset
+	PathInDoubt:         {snapshotCache, tenureRecord, yielder},
+	ProbationChanged:    {snapshotCache, tenureRecord, gate},
+	ConnectionsChanged:  {snapshotCache, gate, announcer}, // a director that learns connections neither preempts nor announces
+	LocalClientsChanged: {engine},
 
 	// An event is published.
 	ServiceEvent:   {yielder},
@@ -131,6 +133,7 @@ const (
 	trackerRanking
 	arbiter
 	derivedSync
+	syncGrace
 	derivedProbes
 	derivedValues
 	relayDoubt
@@ -176,6 +179,8 @@ func (s *System) wakeOne(which sleeper, services []string) {
 		s.Lineage.Review()
 	case lineagePrompt:
 		s.Lineage.Announce()
+	case syncGrace:
+		s.Learner.NoteElection()
 	case gate:
 		s.Gate.Trigger()
 	case yielder:

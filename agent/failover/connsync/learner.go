@@ -85,7 +85,8 @@ type State struct {
 	Learned bool
 	// Alone means that it receives no hellos. keepalived sends none.
 	Alone bool
-	// JustLostPeers means that derived sync has been Alone for only a few seconds, not counting a pause of this director.
+	// JustLostPeers means that derived sync has got no hello since a stream has ended, or is Alone. It lasts a few seconds, not
+	// counting a pause of this director.
 	JustLostPeers bool
 	// PeersBehind means that every known peer lacks connections.
 	PeersBehind bool
@@ -113,9 +114,9 @@ type group struct {
 // At most one session runs. New settings end it and start another, and one that fails is reopened after reopenInterval.
 type Learner struct {
 	Config
-	changed  chan struct{}
-	services *services
-	links    *links
+	changed, elected chan struct{}
+	services         *services
+	links            *links
 
 	// mu guards the remaining fields. It is taken before the session's lock.
 	mu sync.Mutex
@@ -132,7 +133,10 @@ type Learner struct {
 
 // New returns a Learner that does nothing before Run.
 func New(c Config) *Learner {
-	return &Learner{Config: c, changed: make(chan struct{}, 1), services: newServices(), links: newLinks(c.Partners, c.Changed)}
+	return &Learner{
+		Config: c, changed: make(chan struct{}, 1), elected: make(chan struct{}, 1),
+		services: newServices(), links: newLinks(c.Partners, c.Changed),
+	}
 }
 
 // Set changes the configured sync, which may be nil.
@@ -247,6 +251,7 @@ func (l *Learner) start(ctx context.Context) (ended <-chan struct{}, stop func()
 		defer close(done)
 		s, err := l.open(g)
 		if err == nil {
+			s.takeover.elected = l.elected
 			l.setSession(g, s, nil)
 			err = errors.Join(s.run(ctx), s.network.Close())
 		}

@@ -177,6 +177,7 @@ func (ls *links) read(ctx context.Context, name string, l *link, handle func([]b
 
 	ls.update(func() { l.attempted, l.open, l.worked, l.failure = time.Time{}, true, true, nil })
 	handle(nil, Resumed)
+	defer handle(nil, Ended)
 
 	for frames := bufio.NewReaderSize(stream, maxBatch); ; {
 		silence.Reset(maxSilence)

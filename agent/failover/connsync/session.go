@@ -42,6 +42,8 @@ const (
 
 	// Resumed means that a partner's stream has opened. What that partner has sent before is lost.
 	Resumed
+	// Ended means that an open stream has ended.
+	Ended
 	// Skipped means that this host was too slow for some messages of a stream.
 	Skipped
 	// Unfed means that the backup daemon has not got a message that was Received.
@@ -100,7 +102,9 @@ type session struct {
 	unheardFor int
 	// resumed is when a partner's stream last opened.
 	resumed time.Duration
-	seeded  bool
+	// streamEnded means that no hello has arrived since a stream has ended.
+	streamEnded bool
+	seeded      bool
 	// early has the connections that were reported before the kernel was prepared for them. It is nil once it has them.
 	early map[key]struct{}
 	// learned is set once this director has the connections of a peer.
@@ -211,6 +215,7 @@ func (s *session) run(ctx context.Context) error {
 	tasks.Go(func() { s.watchInherited(ctx) })
 	tasks.Go(func() { s.offerHandshakes(ctx) })
 	tasks.Go(func() { s.adoptHandshakes(ctx) })
+	tasks.Go(func() { s.awaitReturns(ctx) })
 	tasks.Go(func() {
 		defer stopListening()
 		s.assist(ctx)
@@ -277,6 +282,9 @@ func (s *session) handle(message []byte, how Arrival) {
 		for _, p := range s.peers {
 			p.retry = s.began // its next hello starts a transfer
 		}
+		return
+	case Ended:
+		s.streamEnded = true
 		return
 	case Skipped:
 		s.fallBehind(receiving)
@@ -371,6 +379,7 @@ func (s *session) handleHello(c control) {
 		s.peers[c.from] = p
 	}
 	p.lastHello, s.heard, s.unheardFor = time.Now(), time.Now(), 0
+	s.streamEnded = false
 	p.sequence = c.first
 	if c.kind != helloBehind {
 		p.behindSince = time.Time{}
@@ -454,7 +463,8 @@ func (s *session) state() State {
 	// The partners' snapshots show whether a peer is worth waiting for.
 	if s.isDerived() {
 		state.Derived, state.Age, state.Learning = true, s.now(), state.Learning && !state.Alone
-		state.JustLostPeers = state.Alone && !s.heard.IsZero() && s.unheardFor < int(streamWait/helloInterval)
+		hadPeers := !s.heard.IsZero() && s.unheardFor < int(streamWait/helloInterval)
+		state.JustLostPeers = hadPeers && (state.Alone || s.streamEnded)
 	}
 	return state
 }

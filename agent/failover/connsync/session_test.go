@@ -56,6 +56,7 @@ type host struct {
 	lan       *lan
 	inbox     chan func(handle func([]byte, Arrival))
 	stop      func()
+	elected   chan struct{}
 	conntrack fakeConntrack
 	// The lan's mutex guards the rest.
 	kernel                       map[key]record
@@ -77,6 +78,8 @@ func (l *lan) start(t *testing.T, table ...conntable.Entry) *host {
 		Table: h.entries, Prepared: h.prepared, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers: func() Servers { return routed }, Remote: func() []netip.AddrPort { return nil },
 	}, h, testSyncID, newServices())
+	h.elected = make(chan struct{})
+	h.takeover.elected = h.elected
 	if l.derived {
 		h.relay = &relay{}
 	}

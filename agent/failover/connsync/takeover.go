@@ -31,6 +31,8 @@ type takeover struct {
 	offered []byte
 	// asked wakes offerHandshakes, and wake adoptHandshakes.
 	asked, wake chan struct{}
+	// elected receives the calls of NoteElection.
+	elected <-chan struct{}
 }
 
 func (t *takeover) isRecent() bool { return time.Now().Before(t.graceEnds) }
@@ -65,6 +67,29 @@ func (s *session) noteTakeover(silence time.Duration) {
 		s.cache.beginLearning() // a half-closed connection leaves the cache, and must still win
 		s.announceTakeover()
 		goroutine.Wake(s.takeover.wake)
+	}
+}
+
+// NoteElection reports that an instance has become active, or has stayed so at another router's advert. It takes no lock.
+func (l *Learner) NoteElection() { goroutine.Wake(l.elected) }
+
+// awaitReturns keeps dropping strays if the silent director is heard again in time, until the context is done. It has the records of
+// its newest connections, but after a long pause, its stream first has to be opened again.
+func (s *session) awaitReturns(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.takeover.elected:
+		}
+
+		s.mu.Lock()
+		left := time.Until(s.takeover.graceEnds)
+		isOwnTakeover, stillDrops := left > takeoverGrace-renewSilence, left > -renewSilence
+		if stillDrops && !isOwnTakeover {
+			s.assistFor(maxLearningWait)
+		}
+		s.mu.Unlock()
 	}
 }
 

@@ -109,6 +109,38 @@ func TestGraceAfterATakeoverEnds(t *testing.T) {
 	})
 }
 
+func TestPredecessorThatIsHeardAgainProlongsTheDropping(t *testing.T) {
+	t.Parallel()
+	for after, want := range map[time.Duration]bool{0: false, takeoverGrace: true, 2 * takeoverGrace: false} {
+		synctest.Test(t, func(t *testing.T) {
+			_, successor := pausedPair(t)
+			time.Sleep(after)
+			successor.elected <- struct{}{}
+
+			time.Sleep(maxLearningWait - time.Second)
+			if _, silent := successor.assists(); silent != want {
+				t.Errorf("with an election after %s, the successor still drops strays: %t", after, silent)
+			}
+		})
+	}
+}
+
+func TestPeerIsLostAsSoonAsItsStreamEnds(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		network := &lan{derived: true}
+		h, _ := network.start(t), network.start(t)
+		time.Sleep(Discovery)
+
+		if h.handle(nil, Ended); !h.state().JustLostPeers {
+			t.Error("the last hello still counts")
+		}
+		if time.Sleep(helloInterval); h.state().JustLostPeers {
+			t.Error("the next hello does not count")
+		}
+	})
+}
+
 func TestDeadServerEndsTheGrace(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -114,7 +114,7 @@ func (f facts) unsynced(waited time.Duration) string {
 	if c.Derived {
 		waited = min(waited, c.Age)
 		learning = c.Learning && waited < rules.MaxUncertain
-		searchingForPeers = c.Alone && waited < streamSearch && (c.JustLostPeers || f.isOfferedSync())
+		searchingForPeers = waited < streamSearch && (c.JustLostPeers || c.Alone && f.isOfferedSync())
 	}
 
 	switch silent := f.silentPartner(); {
