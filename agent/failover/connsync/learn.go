@@ -213,6 +213,11 @@ func (s *session) transfer(ctx context.Context, from peerID, apply func(fetched)
 	ctx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
 
+	// The responses to a repeated request may be left from an earlier transfer. They would pass for the peer's present cache.
+	for len(s.chunks) > 0 {
+		<-s.chunks
+	}
+
 	for first, attempts := uint32(0), s.unanswered(from); first != endOfCache; {
 		w, next := s.fetchWindow(ctx, from, first)
 		attempts++

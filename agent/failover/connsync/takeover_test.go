@@ -141,6 +141,21 @@ func TestPeerIsLostAsSoonAsItsStreamEnds(t *testing.T) {
 	})
 }
 
+func TestWokenDirectorIgnoresTheChunksOfAnEarlierTransfer(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		paused, successor := pausedPair(t)
+		paused.chunks <- control{kind: lastChunk, from: successor.id, to: paused.id, next: endOfCache}
+		successor.report(open(1), open(2))
+
+		paused.wake()
+		time.Sleep(Discovery)
+		if !paused.serverOf(1).IsValid() || !paused.serverOf(2).IsValid() {
+			t.Error("the woken director lacks the successor's connections")
+		}
+	})
+}
+
 func TestDeadServerEndsTheGrace(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
