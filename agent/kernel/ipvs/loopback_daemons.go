@@ -7,7 +7,7 @@ import "net/netip"
 // sync_ports makes a daemon use up to 64.
 func LoopbackDaemons() (master, backup SyncDaemon) {
 	// The master holds a message until the next record does not fit, or for up to 3 s, and a crash loses it. So its messages
-	// hold only ten IPv4 records. With two, forwarding a short connection would cost a quarter more. The agent merges the messages for
+	// hold only ten IPv4 records. With two, forwarding a short connection would cost a fifth more. The agent merges the messages for
 	// the backup, within the limit of 255 records.
 	const sentLength, fedLength = 368, 8000
 
