@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
-// The kernel's master daemon never reports a connection that is in its handshake, and buffers the others for up to 3 s.
+// The kernel's master daemon never reports a connection that is in its handshake, and can hold its newest records for up to 3 s.
 // A director that takes over would reset them. So for a planned move, every agent reports each SYN that it forwards,
 // and resets no unknown connection.
 const (
