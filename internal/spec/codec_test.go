@@ -36,7 +36,7 @@ func decode(kind Kind, document string) (any, error) {
 // instanceWith is what an object without any field decodes to, changed.
 func instanceWith(change func(*VRRPInstance)) *VRRPInstance {
 	v := &VRRPInstance{
-		Priority: 100, Preempt: true, AcceptMode: true, Version: 3, AdvertisementInterval: Duration(time.Second),
+		Priority: 100, Preempt: true, AcceptMode: new(true), Version: 3, AdvertisementInterval: Duration(time.Second),
 		ChecksumCompatibility: "rfc9568", UnicastTTL: 255, GARP: DefaultGARP(),
 	}
 	change(v)

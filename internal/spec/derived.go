@@ -3,6 +3,7 @@ package spec
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 )
 
 // This file has the values that a director derives for recommended objects. Package recommended has the rules.
@@ -16,7 +17,11 @@ type DerivedInstance struct {
 	DrainTimeout  *Duration       `json:"drain_timeout,omitzero"`
 	Weights       map[string]int  `json:"weights,omitempty" doc:"by check script"`
 	ProvesService map[string]bool `json:"proves_service,omitempty" doc:"by check script"`
-	Reasons       Reasons         `json:"reasons" doc:"why each value is derived, by JSON pointer"`
+
+	TrackPrimaryInterface *bool        `json:"track_primary_interface,omitzero"`
+	WithoutSSH            []netip.Addr `json:"without_ssh,omitempty" doc:"the VIPs that drop new connections to TCP port 22"`
+
+	Reasons Reasons `json:"reasons" doc:"why each value is derived, by JSON pointer"`
 }
 
 // With returns the instance as it runs. derived may be nil.
@@ -30,6 +35,10 @@ func (v VRRPInstance) With(derived *DerivedInstance) VRRPInstance {
 		v.YieldOn = derived.YieldOn
 	}
 	v.DrainTimeout = cmp.Or(v.DrainTimeout, derived.DrainTimeout)
+	v.TrackPrimaryInterface = cmp.Or(v.TrackPrimaryInterface, derived.TrackPrimaryInterface)
+	if v.AcceptMode == nil {
+		v.WithoutSSH = derived.WithoutSSH
+	}
 
 	v.TrackScripts = maps.Clone(v.TrackScripts)
 	for name, t := range v.TrackScripts {
@@ -51,6 +60,7 @@ type DerivedService struct {
 	FailOpen    bool             `json:"fail_open,omitzero" doc:"the servers that passed last stay in service if the check may be at fault"`
 	OnFailure   FailureAction    `json:"on_failure,omitempty" enum:"remove,quiesce"`
 	SorryMethod ForwardingMethod `json:"sorry_server_forwarding_method,omitempty" enum:"nat,dr,tunnel"`
+	Follow      string           `json:"follow,omitempty"`
 	Reasons     Reasons          `json:"reasons" doc:"why each value is derived, by JSON pointer"`
 }
 
@@ -64,6 +74,7 @@ func (v VirtualServer) With(derived *DerivedService) VirtualServer {
 		v.FailOpen = &FailOpen{Narrow: true}
 	}
 	v.OnFailure = cmp.Or(v.OnFailure, derived.OnFailure)
+	v.Follow = cmp.Or(v.Follow, derived.Follow)
 	if derived.SorryMethod != "" {
 		v.SorryServer = &SorryServer{Address: v.SorryServer.Address, Port: v.SorryServer.Port, ForwardingMethod: derived.SorryMethod}
 	}

@@ -53,7 +53,7 @@ func TestFitVRRPInstance(t *testing.T) {
 			v.VirtualRouterID = 52
 			v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix("192.0.2.101/24"), netip.MustParsePrefix("192.0.2.100/32")}
 		}, Fit{Conflicts: one("/virtual_addresses/1", `192.0.2.100 belongs to VRRP instance "web": an address can be in only one instance`)}},
-		"a service on an address without accept_mode": {"web", func(v *VRRPInstance) { v.AcceptMode = false }, Fit{}},
+		"a service on an address without accept_mode": {"web", func(v *VRRPInstance) { v.AcceptMode = new(false) }, Fit{}},
 		"tracked script": {"web", func(v *VRRPInstance) { v.TrackScripts = map[string]Track{"gateway": {}} }, Fit{}},
 		"tracked scripts that are missing": {"web", func(v *VRRPInstance) {
 			v.TrackScripts = map[string]Track{"gateway": {}, "b": {}, "a": {}}
@@ -147,7 +147,7 @@ func TestFitVirtualServer_AllowsAnAddressWithoutAcceptMode(t *testing.T) {
 	t.Parallel()
 	d := cluster()
 	v := d.VRRPInstances["web"]
-	v.AcceptMode = false
+	v.AcceptMode = new(false)
 	d.VRRPInstances["web"] = v
 	if diff := cmp.Diff(Fit{}, d.FitVirtualServer("web", goodService())); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

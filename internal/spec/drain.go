@@ -31,6 +31,11 @@ func (d Drain) Deadline() time.Time {
 	return d.Since.Add(d.Timeout.Std())
 }
 
+// FlowsStayError is why the UDP flows of a drained server cannot move to the other servers.
+type FlowsStayError string
+
+func (e FlowsStayError) Error() string { return string(e) }
+
 // Removing returns the keys of a service's real servers that are being removed.
 func (d Desired) Removing(service string) []ServerKey {
 	var keys []ServerKey

@@ -81,6 +81,27 @@ func (v *VirtualServer) ReturnsTo(own []netip.Addr, servers map[netip.AddrPort]R
 	return found
 }
 
+// ForwardsTo reports whether a virtual server sends packets unchanged to the director with these addresses. A server that is being
+// removed counts, because it still gets those of its open connections.
+func (d Desired) ForwardsTo(virtualServer string, own []netip.Addr) bool {
+	v := d.VirtualServers[virtualServer]
+	isOwn := func(at netip.AddrPort, server RealServer) bool {
+		return server.Method(&v) != NAT && slices.Contains(own, at.Addr())
+	}
+
+	for at, server := range d.RealServers[virtualServer] {
+		if isOwn(at, server) {
+			return true
+		}
+	}
+	for at, drain := range d.Drains[virtualServer] {
+		if drain.Removes() && isOwn(at, *drain.Server) {
+			return true
+		}
+	}
+	return false
+}
+
 // MayLoop reports whether LoopWarnings could report anything, whatever the director's addresses.
 func (d Desired) MayLoop(virtualServer string) bool {
 	return d.VirtualServers[virtualServer].Follow == "" && len(d.RealServers[virtualServer]) > 0 && len(d.VRRPInstances) > 0

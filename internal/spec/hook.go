@@ -132,7 +132,11 @@ func (v *Hook) Wants(e Event) bool {
 	switch {
 	case e.Type == EventLost:
 		return v.Style == HookEvent && !v.Converges()
-	case slices.Contains([]EventType{EventFailOpenBegun, EventFailOpenEnded, EventBackupsBegun, EventBackupsEnded}, e.Type):
+	case e.Type == EventFailOpenBegun, e.Type == EventFailOpenEnded:
+		// A service that fails open never goes down, so this takes the place of that alert.
+		alertsOnDown := v.Webhook != nil && v.Covers(ServiceDown)
+		return v.Style == HookEvent && (len(v.States) == 0 || alertsOnDown)
+	case e.Type == EventBackupsBegun, e.Type == EventBackupsEnded:
 		return v.Style == HookEvent && len(v.States) == 0
 	case e.Type != EventStateChanged || e.State == nil:
 		return false

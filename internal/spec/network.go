@@ -24,7 +24,7 @@ const (
 type NetworkState struct {
 	Reason        string    `json:"reason,omitempty" doc:"stable code: cut_off, no_neighbor, router_lost, router_down or checks_pending; later versions add codes"`
 	Detail        string    `json:"detail,omitempty"`
-	ReachedBy     string    `json:"reached_by,omitempty" doc:"the directors that reach a router that this one has lost, separated by commas"`
+	ReachedBy     string    `json:"reached_by,omitempty" doc:"the directors that reach a router or have a link that this one has lost, separated by commas"`
 	NoRouter      bool      `json:"no_router,omitzero" doc:"all routers of a network that used to respond are lost, or silent just after a takeover"`
 	FlappingUntil time.Time `json:"flapping_until,omitzero" doc:"set after repeated failures: when the network counts as stable again, unless it fails once more"`
 }
@@ -50,6 +50,7 @@ type AttachedNetwork struct {
 	Reached  []netip.Addr `json:"reached,omitempty" doc:"the routers that have just replied several times in a row"`
 	Unprobed []netip.Addr `json:"unprobed,omitempty" doc:"further routers, for which the ARP budget had no room"`
 	Adverts  uint64       `json:"adverts_received"`
+	Carrier  bool         `json:"carrier,omitzero" doc:"the interface is up and has a carrier"`
 
 	Bystanders []netip.Addr `json:"bystanders,omitempty" doc:"recent neighbors, while no router or partner replies"`
 	Receives   bool         `json:"receives,omitzero" doc:"one of them has just replied"`

@@ -112,3 +112,11 @@ func (v *VirtualServer) identified() bool {
 	hasPort := v.Port != 0 || v.takesAllPorts()
 	return unicast(v.Address) == "" && hasPort
 }
+
+// Needed returns the weight with which a virtual server stays up, or else comes up.
+func (q Quorum) Needed(isUp bool) int {
+	if isUp {
+		return max(1, q.Weight-q.Hysteresis)
+	}
+	return max(1, q.Weight+q.Hysteresis)
+}

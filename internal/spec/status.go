@@ -293,6 +293,8 @@ type RealServerState struct {
 	CheckPhase CheckPhase `json:"check_phase,omitempty" enum:"pending,paused,running" doc:"pending until the first result of its health check, paused by only_when_active; omitted without a check"`
 	// Drain is omitted while the server takes connections.
 	Drain *DrainState `json:"drain,omitzero" doc:"why it gets no new connections though it is healthy; omitted otherwise"`
+	// DrainDecided orders the decisions of the directors about the server. Drain shows what was decided.
+	DrainDecided time.Time `json:"drain_decided,omitzero" doc:"when its maintenance last began or ended by a request for all directors; omitted after a request for only this one"`
 }
 
 // Phase returns the phase of the server's health check. A server that the checker has not been given yet has no CheckPhase, and
@@ -476,7 +478,7 @@ type IPVSSettingsState struct {
 	Sysctls  map[string]int `json:"sysctls" doc:"by the kernel's name"`
 	Reason   string         `json:"reason,omitempty" doc:"why the settings differ from the desired state, or cannot be read"`
 
-	ImplicitConntrack bool `json:"implicit_conntrack,omitzero" doc:"source NAT has turned net.ipv4.vs.conntrack on; that outlasts the virtual server if other programs have IPVS services"`
+	ImplicitConntrack bool `json:"implicit_conntrack,omitzero" doc:"the agent has turned net.ipv4.vs.conntrack on for source NAT or a firewall; that outlasts the virtual server if other programs have IPVS services"`
 }
 
 // SyncDaemon is a sync daemon of the kernel that runs.

@@ -33,13 +33,13 @@ type VRRPInstance struct {
 	UnicastTTL            int                             `json:"unicast_ttl" minimum:"1" maximum:"255" required:"false" default:"255" doc:"TTL or hop limit of unicast adverts that are sent"`
 	UnicastMinimumTTL     int                             `json:"unicast_minimum_ttl,omitzero" minimum:"1" maximum:"255" required:"false" doc:"minimum TTL or hop limit of received unicast adverts; defaults to unicast_ttl, which allows no router in between"`
 	VirtualMAC            bool                            `json:"virtual_mac" required:"false" default:"false" doc:"the addresses have the virtual router's own MAC, 00:00:5e:00:01:VRID or 00:00:5e:00:02:VRID, on a macvlan of the interface that the active director brings up, so that neighbors need not update their caches in a failover"`
-	AcceptMode            bool                            `json:"accept_mode" required:"false" default:"true" doc:"version 3: accept packets to the virtual addresses while active; otherwise they are dropped, except for neighbor discovery and the director's own packets; an owner always accepts them"`
+	AcceptMode            *bool                           `json:"accept_mode,omitzero" required:"false" doc:"version 3: accept packets to the virtual addresses while active; otherwise they are dropped, except for neighbor discovery and the director's own packets; an owner always accepts them; defaults to true, but with recommended, VIPs that only have virtual servers then drop new connections to TCP port 22"`
 	ExcludedAddresses     []ExcludedAddress               `json:"excluded_addresses,omitempty" doc:"additional addresses of any family for the active director, which adverts do not carry"`
 	VirtualRoutes         []VirtualRoute                  `json:"virtual_routes,omitempty" doc:"routes that the active director has"`
 	VirtualRules          []VirtualRule                   `json:"virtual_rules,omitempty" doc:"policy routing rules that the active director has"`
 	GARP                  GARP                            `json:"garp" required:"false" doc:"how often the active director announces its addresses"`
 	SyncGroup             string                          `json:"sync_group,omitempty" pattern:"^[A-Za-z0-9]([A-Za-z0-9_.-]{0,61}[A-Za-z0-9])?$" doc:"instances with the same sync_group are active together or not at all"`
-	TrackPrimaryInterface *bool                           `json:"track_primary_interface,omitzero" required:"false" doc:"whether the instance is in fault while its interface is down or has no carrier; defaults to true"`
+	TrackPrimaryInterface *bool                           `json:"track_primary_interface,omitzero" required:"false" doc:"whether the instance is in fault while its interface is down or has no carrier; defaults to true, unless recommended derives false for a link that only carries adverts"`
 	TrackScripts          map[string]Track                `json:"track_scripts,omitempty" doc:"check scripts that adjust the priority, by name"`
 	TrackInterfaces       map[string]Track                `json:"track_interfaces,omitempty" doc:"network interfaces that adjust the priority, by name; one passes while it is up and has a carrier"`
 	TrackVirtualServers   map[string]Track                `json:"track_virtual_servers,omitempty" doc:"virtual servers that adjust the priority, by name; one passes while its state is up"`
@@ -48,7 +48,13 @@ type VRRPInstance struct {
 	ServicePorts          []string                        `json:"service_ports,omitempty" doc:"ports on which programs of the director serve the VIPs, such as 443 or 53/udp, for the witness and the firewall checks; defaults to the ports of the probes that prove the service"`
 	Recommended           bool                            `json:"recommended,omitzero" required:"false" doc:"the director derives the safe value of what is omitted, and its status shows those values"`
 	Notify                map[string]Hook                 `json:"notify,omitempty" doc:"hooks that are notified of each state change, keyed by a name that you choose"`
+
+	// WithoutSSH has the VIPs that drop new connections to SSHPort. It is derived, and never stored.
+	WithoutSSH []netip.Addr `json:"-"`
 }
+
+// SSHPort is closed on the VIPs that only balance.
+const SSHPort = 22
 
 // Limits of a virtual router (RFC 9568 §5.2).
 const (
@@ -70,7 +76,7 @@ func DefaultVRRPInstance() VRRPInstance {
 		Preempt:               true,
 		AdvertisementInterval: Duration(defaultAdvertisement),
 		ChecksumCompatibility: ChecksumRFC9568,
-		AcceptMode:            true,
+		AcceptMode:            new(true),
 		UnicastTTL:            DefaultTTL,
 		GARP:                  DefaultGARP(),
 	}
@@ -80,12 +86,9 @@ func DefaultVRRPInstance() VRRPInstance {
 func (v *VRRPInstance) UnmarshalJSONFrom(dec *jsontext.Decoder) error {
 	type plain VRRPInstance
 	*v = DefaultVRRPInstance()
-	v.ChecksumCompatibility = ""
+	v.ChecksumCompatibility, v.AcceptMode = "", nil
 	err := json.UnmarshalDecode(dec, (*plain)(v))
 	v.FillDefaults()
-	if v.TracksPrimaryInterface() {
-		v.TrackPrimaryInterface = nil // the default has one encoding
-	}
 	return err
 }
 
@@ -97,6 +100,10 @@ func (v *VRRPInstance) FillDefaults() {
 	}
 
 	v.ChecksumCompatibility = cmp.Or(v.ChecksumCompatibility, ChecksumRFC9568)
+	v.AcceptMode = new(v.Accepts())
+	if v.TracksPrimaryInterface() {
+		v.TrackPrimaryInterface = nil
+	}
 	if len(v.YieldOn) == 0 {
 		v.YieldOn = nil
 	}
@@ -107,6 +114,9 @@ func (v *VRRPInstance) FillDefaults() {
 		}
 	}
 }
+
+// Accepts returns accept_mode, or its default.
+func (v *VRRPInstance) Accepts() bool { return v.AcceptMode == nil || *v.AcceptMode }
 
 // TracksPrimaryInterface reports whether the instance is in fault while its interface is down or has no carrier.
 func (v *VRRPInstance) TracksPrimaryInterface() bool {

@@ -77,7 +77,7 @@ func (v *VRRPInstance) validateProtocol(errs *FieldErrors) {
 	}
 
 	if v.Version == VRRPv2 {
-		if !v.AcceptMode {
+		if !v.Accepts() {
 			errs.add("/accept_mode", "VRRP version 2 has no Accept_Mode: omit it, or use version 3")
 		}
 		if v.Family() == IPv6 {
@@ -226,4 +226,4 @@ func (v *VRRPInstance) validateAddresses(errs *FieldErrors) {
 }
 
 // DropsPacketsToVIPs reports whether accept_mode = false is in effect. The address owner always accepts (RFC 9568 §6.4.3).
-func (v *VRRPInstance) DropsPacketsToVIPs() bool { return !v.AcceptMode && v.Priority != OwnerPriority }
+func (v *VRRPInstance) DropsPacketsToVIPs() bool { return !v.Accepts() && v.Priority != OwnerPriority }

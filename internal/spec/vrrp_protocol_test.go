@@ -47,9 +47,9 @@ func TestVRRPInstance_ValidatesTheProtocol(t *testing.T) {
 		"36 version 2 of length 0": {list(version2, interval(0)), one("/advertisement_interval", "0s is out of range: use 1s to 4m15s")},
 		"76 both versions": {list(func(v *VRRPInstance) { v.Version = 23 }),
 			one("/version", "23 is not a VRRP version: use 2 or 3; an instance cannot run both")},
-		"38 version 2 without accept_mode": {list(version2, func(v *VRRPInstance) { v.AcceptMode = false }),
+		"38 version 2 without accept_mode": {list(version2, func(v *VRRPInstance) { v.AcceptMode = new(false) }),
 			one("/accept_mode", "VRRP version 2 has no Accept_Mode: omit it, or use version 3")},
-		"38 version 3 without accept_mode": {list(func(v *VRRPInstance) { v.AcceptMode = false }), nil},
+		"38 version 3 without accept_mode": {list(func(v *VRRPInstance) { v.AcceptMode = new(false) }), nil},
 		"version 2 with IPv6":              {list(version2, virtual("fe80::51/64")), one("/version", "VRRP version 2 does not support IPv6: use version 3")},
 
 		"32 the other checksum":         {list(checksum("rfc5798")), nil},
