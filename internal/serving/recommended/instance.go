@@ -19,6 +19,7 @@ const (
 type group struct {
 	spec.Desired
 	facts   Facts
+	ssh     sshRule
 	members []spec.VRRPInstance
 	service LocalService
 	// isLocal means that a program on the directors serves the VIPs, or may.
@@ -31,10 +32,10 @@ type group struct {
 
 func instanceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedInstance {
 	all := map[string]*spec.DerivedInstance{}
-	isBalanced := balancedInstances(d)
+	isBalanced, ssh := balancedInstances(d), sshRuleOf(d)
 
 	for _, names := range spec.Groups(d.VRRPInstances) {
-		g := group{Desired: d, facts: facts, service: LocalServiceOf(d, names, facts), balances: slices.ContainsFunc(names, isBalanced)}
+		g := group{Desired: d, facts: facts, ssh: ssh, service: LocalServiceOf(d, names, facts), balances: slices.ContainsFunc(names, isBalanced)}
 		for _, name := range names {
 			g.members = append(g.members, d.VRRPInstances[name])
 		}
@@ -45,7 +46,7 @@ func instanceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedInstanc
 		g.hasPartner = facts.HasPartners && !slices.ContainsFunc(names, isOnlyHere)
 
 		for i, v := range g.members {
-			if derived := g.derive(v); len(derived.Reasons) > 0 {
+			if derived := g.derive(names[i], v); len(derived.Reasons) > 0 {
 				all[names[i]] = &derived
 			}
 		}
@@ -69,7 +70,7 @@ func (g group) some(matches func(spec.VRRPInstance) bool) bool {
 	return slices.ContainsFunc(g.members, matches)
 }
 
-func (g group) derive(v spec.VRRPInstance) spec.DerivedInstance {
+func (g group) derive(instance string, v spec.VRRPInstance) spec.DerivedInstance {
 	if !v.Recommended {
 		return spec.DerivedInstance{}
 	}
@@ -80,6 +81,13 @@ func (g group) derive(v spec.VRRPInstance) spec.DerivedInstance {
 	}
 	if timeout, reason := g.drainTimeout(); timeout != nil {
 		derived.DrainTimeout, derived.Reasons["/drain_timeout"] = timeout, reason
+	}
+	if v.TrackPrimaryInterface == nil && HasAdvertLink(v) && g.facts.ReachedApart[instance] {
+		derived.TrackPrimaryInterface = new(false)
+		derived.Reasons["/track_primary_interface"] = "the link only carries adverts, and a direct cable loses its carrier with the other director"
+	}
+	if derived.WithoutSSH = g.withoutSSH(v); derived.WithoutSSH != nil {
+		derived.Reasons["/accept_mode"] = "the clients of a virtual server must not reach the director's SSH server"
 	}
 
 	for name, tracker := range v.TrackScripts {
@@ -103,6 +111,16 @@ func with[V bool | int](m map[string]V, key string, value V) map[string]V {
 	}
 	m[key] = value
 	return m
+}
+
+// HasAdvertLink reports whether a recommended instance uses its interface for nothing but adverts. Without any VIP, hooks move the
+// addresses, and nothing shows which link they use.
+func HasAdvertLink(v spec.VRRPInstance) bool {
+	_, isTracked := v.TrackInterfaces[v.Interface]
+	routesThere := slices.ContainsFunc(v.Routes(), func(r spec.VirtualRoute) bool { return !r.AnyInterface && r.Interface == v.Interface })
+
+	isOnlyForAdverts := len(v.VIPs()) > 0 && len(v.AddressesOn()[v.Interface]) == 0 && !routesThere
+	return v.Recommended && !isTracked && isOnlyForAdverts
 }
 
 func isOwner(v spec.VRRPInstance) bool { return v.Priority == spec.OwnerPriority }
@@ -135,16 +153,22 @@ func (g group) yieldOn() (facts []string, reason string) {
 
 // routes reports whether the group connects networks. A sync group or a ping alone is no proof: an unchecked database can have both.
 func (g group) routes() bool {
+	return g.spansInterfaces() || g.forwards() && len(g.VirtualServers) == 0
+}
+
+func (g group) spansInterfaces() bool {
 	interfaces := map[string]bool{}
 	for _, v := range g.members {
 		for iface := range v.AddressesOn() {
 			interfaces[iface] = true
 		}
 	}
+	return len(interfaces) > 1
+}
 
+func (g group) forwards() bool {
 	sysctls := sysctlsOf(g.Desired)
-	forwards := isOn(sysctls.IPForward) || isOn(sysctls.IPv6Forward)
-	return len(interfaces) > 1 || forwards && len(g.VirtualServers) == 0
+	return isOn(sysctls.IPForward) || isOn(sysctls.IPv6Forward)
 }
 
 func isOn(setting *bool) bool { return setting != nil && *setting }
@@ -181,15 +205,16 @@ func (g group) provesService(tracker spec.Track, script spec.CheckScript) (prove
 // mayHoldAsLastResort reports whether the lowest priority moves the VIPs as surely and as soon as a fault does.
 func (g group) mayHoldAsLastResort() bool {
 	needsFault := func(v spec.VRRPInstance) bool {
-		return isOwner(v) || v.Priority == 1 || !v.Preempt || v.PreemptDelay > 0 || runsProgramInFault(v)
+		return isOwner(v) || v.Priority == 1 || !v.Preempt || v.PreemptDelay > 0 || runsProgramIn(v.Notify, string(spec.InstanceFault))
 	}
 	return g.service.IsStateless() && g.hasPartner && !g.some(needsFault)
 }
 
-// runsProgramInFault reports whether a hook may rely on the fault, for example to restart the service.
-func runsProgramInFault(v spec.VRRPInstance) bool {
-	for _, hook := range v.Notify {
-		if hook.Webhook == nil && hook.Covers(string(spec.InstanceFault)) {
+// runsProgramIn reports whether a hook may rely on a state of failure, for example to restart a service or to withdraw a route. A
+// webhook is usually an alert.
+func runsProgramIn(hooks map[string]spec.Hook, state string) bool {
+	for _, hook := range hooks {
+		if hook.Webhook == nil && hook.Covers(state) {
 			return true
 		}
 	}

@@ -23,15 +23,18 @@ func (s LocalService) IsStateless() bool { return s.hasStateless && !s.Undecided
 
 // LocalServiceOf classifies the service of some instances that move together.
 func LocalServiceOf(d spec.Desired, group []string, facts Facts) (s LocalService) {
+	ports := statelessPortsOf(d, group, facts)
+
 	for _, instance := range group {
 		for name, tracker := range d.VRRPInstances[instance].TrackScripts {
 			script := d.CheckScripts[name]
 
 			switch {
 			case testsService(d, tracker, script, facts):
+				isStateless := checksStatelessOn(ports, script)
 				s.Tracked = true
-				s.hasStateless = s.hasStateless || ChecksStateless(script)
-				s.mayHaveState = s.mayHaveState || !ChecksStateless(script) && !checksUnknownProgram(script)
+				s.hasStateless = s.hasStateless || isStateless
+				s.mayHaveState = s.mayHaveState || !isStateless && !checksUnknownProgram(script)
 				s.hasRole = s.hasRole || script.SelectsRole()
 				s.hasPrimary = s.hasPrimary || script.SelectsPrimary()
 			case NeedsClassification(tracker, script):
@@ -40,6 +43,19 @@ func LocalServiceOf(d spec.Desired, group []string, facts Facts) (s LocalService
 		}
 	}
 	return s
+}
+
+// statelessPortsOf adds the health ports of the programs that a group tracks. Without that program, such a port may be anything.
+func statelessPortsOf(d spec.Desired, group []string, facts Facts) []int {
+	ports := statelessPorts
+	for _, instance := range group {
+		for name, tracker := range d.VRRPInstances[instance].TrackScripts {
+			if script := d.CheckScripts[name]; testsService(d, tracker, script, facts) {
+				ports = slices.Concat(ports, statelessPrograms[programOf(script)])
+			}
+		}
+	}
+	return ports
 }
 
 // MayTestService reports whether a tracker is neither a preference, a switch nor a probe of the network.
@@ -71,10 +87,14 @@ func NeedsClassification(tracker spec.Track, script spec.CheckScript) bool {
 }
 
 var (
-	// statelessPrograms and statelessPorts identify proxies, web servers, DNS servers and the Kubernetes API.
-	statelessPrograms = []string{
-		"apache2", "caddy", "coredns", "dnsdist", "dnsmasq", "envoy", "haproxy", "httpd", "kube-apiserver", "named", "nginx",
-		"squid", "traefik", "unbound", "varnishd",
+	// statelessPrograms and statelessPorts identify proxies, web servers, DNS servers and the Kubernetes API. Each program has the
+	// ports of its usual health and status pages. 8008 is never among them, because that is Patroni's.
+	statelessPrograms = map[string][]int{
+		"apache2": {8080, 8081, 8443}, "httpd": {8080, 8081, 8443}, "nginx": {8080, 8081, 8443},
+		"caddy": {2019, 8080, 8443}, "envoy": {8080, 8443, 9901}, "traefik": {8080, 8082, 8443},
+		"haproxy": {1936, 8080, 8404, 8405, 8443}, "squid": {3128}, "varnishd": {6081, 8080},
+		"coredns": {8080, 8181}, "dnsdist": {8083}, "dnsmasq": nil, "named": {8053}, "unbound": nil,
+		"kube-apiserver": nil,
 	}
 	statelessPorts = []int{53, 80, 443, 6443}
 	// statefulPrograms are parts of the names of databases, file servers and queues.
@@ -87,17 +107,18 @@ var (
 )
 
 // ChecksStateless reports whether a script is known to test a service that has no primary.
-func ChecksStateless(script spec.CheckScript) bool {
-	isStatelessPort := func(port *int) bool { return port != nil && slices.Contains(statelessPorts, *port) }
+func ChecksStateless(script spec.CheckScript) bool { return checksStatelessOn(statelessPorts, script) }
+
+func checksStatelessOn(ports []int, script spec.CheckScript) bool {
+	isStatelessPort := func(port *int) bool { return port != nil && slices.Contains(ports, *port) }
 	namesRole := func(path string) bool {
 		return slices.ContainsFunc(roleWords, func(word string) bool { return strings.Contains(strings.ToLower(path), word) })
 	}
 
 	switch {
-	case script.Unit != "":
-		return slices.Contains(statelessPrograms, strings.TrimSuffix(script.Unit, ".service"))
-	case script.Process != "":
-		return slices.Contains(statelessPrograms, script.Process[strings.LastIndex(script.Process, "/")+1:])
+	case script.Unit != "", script.Process != "":
+		_, isKnown := statelessPrograms[programOf(script)]
+		return isKnown
 	case script.PostgreSQL != nil || script.MySQL != nil || script.Redis != nil:
 		return false
 	case script.TCP != nil && !isStatelessPort(script.TCP.Port):
@@ -106,6 +127,14 @@ func ChecksStateless(script spec.CheckScript) bool {
 		return isStatelessPort(script.HTTP.Port) && !namesRole(script.HTTP.Path)
 	}
 	return script.TCP != nil || script.DNS != nil
+}
+
+// programOf returns the name of the unit or process that a script tests, or "".
+func programOf(script spec.CheckScript) string {
+	if script.Unit != "" {
+		return strings.TrimSuffix(script.Unit, ".service")
+	}
+	return script.Process[strings.LastIndex(script.Process, "/")+1:]
 }
 
 // checksUnknownProgram reports whether a script tests a unit or a process whose name says nothing. The probes beside it then decide.

@@ -22,6 +22,12 @@ type Facts struct {
 	ExpiresConnections, HostExpiresConnections bool
 	// Addresses are its own, without the VIPs.
 	Addresses []netip.Addr
+	// SharesIPVS means that another program is known to have IPVS services.
+	SharesIPVS bool
+	// CannotFilter means that the kernel has rejected the nftables table that closes ports of the VIPs.
+	CannotFilter bool
+	// ReachedApart has the instances whose other members are all agents that have responded without the link of the adverts.
+	ReachedApart map[string]bool
 }
 
 // Usual returns the facts of a director in a working pair, for a caller that knows none.

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -40,46 +41,55 @@ func TestInstance(t *testing.T) {
 		return st.With(spec.Desired{}, st.Instance("vi", 100, append(options, on)...))
 	}
 
-	withUnit := func(unit string) spec.Desired {
-		script := spec.Change{Kind: spec.KindCheckScript, Key: "unit", Value: st.Decode[spec.CheckScript](`"unit":"` + unit + `"`)}
-		return st.With(tracking(proxy, "", `"track_scripts":{"it":{},"unit":{}}`), script)
+	beside := func(page, other string) spec.Desired {
+		script := spec.Change{Kind: spec.KindCheckScript, Key: "other", Value: st.Decode[spec.CheckScript](other)}
+		return st.With(tracking(page, "", `"track_scripts":{"it":{},"other":{}}`), script)
 	}
+	withUnit := func(unit string) spec.Desired { return beside(proxy, `"unit":"`+unit+`"`) }
+	const healthPage, haproxy = `"http":{"port":8404}`, `"process":"/usr/sbin/haproxy"`
 
 	for name, tt := range map[string]struct {
 		desired spec.Desired
 		// want has yield_on, drain_timeout, and the tracker's weight and proves_service.
 		want string
 	}{
-		"a proxy":             {tracking(proxy, ""), yields + "-253 true"},
-		"its process":         {tracking(`"process":"haproxy"`, `"weight":2`), yields + "2 true"},
-		"an explicit fault":   {tracking(proxy, `"weight":0`), yields + "0 true"},
-		"no preemption":       {tracking(proxy, "", `"preempt":false`), yields + "0 true"},
-		"a delay":             {tracking(proxy, "", `"preempt_delay":"5s"`), yields + "0 true"},
-		"a hook for faults":   {tracking(proxy, "", `"notify":{"fix":{"command":["/bin/fix"]}}`), yields + "0 true"},
-		"the lowest priority": {tracking(proxy, "", `"priority":1`), yields + "0 true"},
-		"an owner":            {tracking(proxy, "", `"priority":255`), "[] 5m0s 0 true"},
-		"explicit values":     {tracking(proxy, `"weight":0`, `"yield_on":[]`, `"drain_timeout":"0s"`), "[] 0s 0 true"},
-		"not recommended":     {tracking(proxy, "", `"recommended":false`), "[] none 0 true"},
-		"a database's port":   {tracking(`"tcp":{"port":5432}`, ""), "[] 0s 0 true"},
-		"Patroni's page":      {tracking(`"http":{"port":8008,"path":"/primary"}`, ""), "[] 0s 0 true"},
-		"the same on port 80": {tracking(`"http":{"port":80,"path":"/primary"}`, ""), "[] 0s 0 true"},
-		"a page and a port":   {tracking(proxy+`,"tcp":{"port":3306}`, ""), "[] 0s 0 true"},
-		"an unknown unit":     {tracking(`"unit":"shop.service"`, ""), "[] 0s 0 true"},
-		"with a web page":     {withUnit("shop.service"), yields + "-253 true"},
-		"a database with one": {withUnit("postgresql@15-main.service"), "[] 0s 0 true"},
-		"a primary":           {tracking(`"redis":{"port":6379,"role":"primary"}`, ""), "[network service superseded] 0s 0 true"},
-		"a command":           {tracking(`"command":["/bin/check"]`, ""), "[] 0s 0 false"},
-		"a preference":        {tracking(remote, `"weight":-30`), "[] none -30 false"},
-		"a required host":     {tracking(remote, ""), "[] none 0 true"},
-		"a probe of the VIP":  {tracking(`"tcp":{"address":"192.0.2.100","port":80}`, `"weight":-30`), yields + "-30 true"},
-		"no check":            {bare(), "[] none 0 false"},
-		"a lone sync group":   {bare(`"sync_group":"both"`), "[] none 0 false"},
-		"only a port":         {bare(`"service_ports":["3306"]`), "[] 0s 0 false"},
-		"a gateway":           {bare(`"excluded_addresses":[{"address":"10.0.0.1/24","interface":"eth1"}]`), "[network] none 0 false"},
-		"only balanced":       {st.With(bare(), st.Web()), "[network] none 0 false"},
-		"another VIP is":      {st.With(bare(), st.Web(`"address":"192.0.2.101"`)), "[] none 0 false"},
-		"a proxy and IPVS":    {st.With(tracking(proxy, ""), st.Web()), yields + "-253 true"},
-		"a database and IPVS": {st.With(tracking(`"tcp":{"port":5432}`, ""), st.Web()), "[] 0s 0 true"},
+		"a proxy":              {tracking(proxy, ""), yields + "-253 true"},
+		"its process":          {tracking(`"process":"haproxy"`, `"weight":2`), yields + "2 true"},
+		"an explicit fault":    {tracking(proxy, `"weight":0`), yields + "0 true"},
+		"no preemption":        {tracking(proxy, "", `"preempt":false`), yields + "0 true"},
+		"a delay":              {tracking(proxy, "", `"preempt_delay":"5s"`), yields + "0 true"},
+		"a hook for faults":    {tracking(proxy, "", `"notify":{"fix":{"command":["/bin/fix"]}}`), yields + "0 true"},
+		"the lowest priority":  {tracking(proxy, "", `"priority":1`), yields + "0 true"},
+		"an owner":             {tracking(proxy, "", `"priority":255`), "[] 5m0s 0 true"},
+		"explicit values":      {tracking(proxy, `"weight":0`, `"yield_on":[]`, `"drain_timeout":"0s"`), "[] 0s 0 true"},
+		"not recommended":      {tracking(proxy, "", `"recommended":false`), "[] none 0 true"},
+		"a database's port":    {tracking(`"tcp":{"port":5432}`, ""), "[] 0s 0 true"},
+		"Patroni's page":       {tracking(`"http":{"port":8008,"path":"/primary"}`, ""), "[] 0s 0 true"},
+		"the same on port 80":  {tracking(`"http":{"port":80,"path":"/primary"}`, ""), "[] 0s 0 true"},
+		"a page and a port":    {tracking(proxy+`,"tcp":{"port":3306}`, ""), "[] 0s 0 true"},
+		"an unknown unit":      {tracking(`"unit":"shop.service"`, ""), "[] 0s 0 true"},
+		"with a web page":      {withUnit("shop.service"), yields + "-253 true"},
+		"a database with one":  {withUnit("postgresql@15-main.service"), "[] 0s 0 true"},
+		"HAProxy's own port":   {beside(healthPage, haproxy), yields + "-253 true"},
+		"beside its unit":      {beside(healthPage, `"unit":"haproxy.service"`), yields + "-253 true"},
+		"that port alone":      {tracking(healthPage, ""), "[] 0s 0 true"},
+		"beside a command":     {beside(healthPage, `"command":["/bin/haproxy"]`), "[] 0s 0 true"},
+		"beside another proxy": {beside(healthPage, `"process":"envoy"`), "[] 0s 0 true"},
+		"Patroni and HAProxy":  {beside(`"http":{"port":8008}`, haproxy), "[] 0s 0 true"},
+		"a role on its port":   {beside(`"http":{"port":8404,"path":"/primary"}`, haproxy), "[] 0s 0 true"},
+		"a primary":            {tracking(`"redis":{"port":6379,"role":"primary"}`, ""), "[network service superseded] 0s 0 true"},
+		"a command":            {tracking(`"command":["/bin/check"]`, ""), "[] 0s 0 false"},
+		"a preference":         {tracking(remote, `"weight":-30`), "[] none -30 false"},
+		"a required host":      {tracking(remote, ""), "[] none 0 true"},
+		"a probe of the VIP":   {tracking(`"tcp":{"address":"192.0.2.100","port":80}`, `"weight":-30`), yields + "-30 true"},
+		"no check":             {bare(), "[] none 0 false"},
+		"a lone sync group":    {bare(`"sync_group":"both"`), "[] none 0 false"},
+		"only a port":          {bare(`"service_ports":["3306"]`), "[] 0s 0 false"},
+		"a gateway":            {bare(`"excluded_addresses":[{"address":"10.0.0.1/24","interface":"eth1"}]`), "[network] none 0 false"},
+		"only balanced":        {st.With(bare(), st.Web()), "[network] none 0 false"},
+		"another VIP is":       {st.With(bare(), st.Web(`"address":"192.0.2.101"`)), "[] none 0 false"},
+		"a proxy and IPVS":     {st.With(tracking(proxy, ""), st.Web()), yields + "-253 true"},
+		"a database and IPVS":  {st.With(tracking(`"tcp":{"port":5432}`, ""), st.Web()), "[] 0s 0 true"},
 	} {
 		stored := spec.ETag(tt.desired.VRRPInstances)
 		if got := describeInstance(tt.desired, recommended.Usual()); got != tt.want {
@@ -124,6 +134,8 @@ func TestService(t *testing.T) {
 		"a tracker":       {st.With(web(nat), st.Instance("vi", 100, `"track_virtual_servers":{"web":{}}`)), "; nodest template"},
 		"a weighted one":  {st.With(web(nat), st.Instance("vi", 100, `"track_virtual_servers":{"web":{"weight":-60}}`)), "open; nodest template"},
 		"a hook":          {web(nat, `"notify":{"page":{"command":["/bin/page"]}}`), "; nodest template"},
+		"one for servers": {web(nat, `"notify":{"page":{"command":["/bin/page"],"states":["unhealthy"]}}`), "open; nodest template"},
+		"a webhook":       {web(nat, `"notify":{"chat":{"webhook":{"url":"http://192.0.2.9/"}}}`), "open; nodest template"},
 		"a fence":         {web(`"on_failure":"remove"`, `"drain_timeout":"0s"`, `"scheduler":"mh"`), "; nodest template reuse"},
 		"remove":          {web(nat, `"on_failure":"remove"`), "open; template"},
 		"a server's":      {st.With(web(nat), st.Server(1, `"on_failure":"remove"`)), "open; template"},
@@ -252,7 +264,7 @@ func TestInterfaceSysctls(t *testing.T) {
 		"refused":    {st.State(st.Web(on, nat), noForwarding), twoArmed, "[]"},
 	} {
 		var got []string
-		for _, s := range recommended.InterfaceSysctls(tt.desired, recommended.RoutesOf(tt.desired, tt.host)) {
+		for _, s := range recommended.InterfaceSysctls(tt.desired, recommended.RoutesOf(tt.desired, tt.host), false) {
 			got = append(got, fmt.Sprintf("%s=%d", strings.TrimPrefix(s.Name, "net.ipv4.conf."), s.Value))
 		}
 		if fmt.Sprint(got) != tt.want {
@@ -268,6 +280,88 @@ func TestOnlyADerivedDrainCanBeLeftOut(t *testing.T) {
 
 		if v := values.WithoutDrains(running.VRRPInstances)["vi"]; (v.DrainTimeout != nil) != stays {
 			t.Errorf("with %s, drain_timeout is %v", option, v.DrainTimeout)
+		}
+	}
+}
+
+func TestIPv6ForwardingIsDerivedOnlyForSingleInterfaces(t *testing.T) {
+	t.Parallel()
+	server := spec.Change{Kind: spec.KindRealServer, Key: "web/[fd00::1]:80", Value: spec.DefaultRealServer()}
+	d := st.With(spec.Desired{}, st.Web(on, `"forwarding_method":"nat"`, `"address":"2001:db8::100"`), server)
+
+	for name, tt := range map[string]struct {
+		desired            spec.Desired
+		hasForceForwarding bool
+		want               string
+	}{
+		"a new kernel": {d, true, "[net.ipv6.conf.eth1.force_forwarding]"},
+		"an old one":   {d, false, "[]"},
+		"refused":      {st.With(d, settings(`"sysctls":{"ipv6_forward":false}`)), true, "[]"},
+	} {
+		var got []string
+		for _, s := range recommended.InterfaceSysctls(tt.desired, recommended.RoutesOf(tt.desired, hostRoutes{{"::/0", "eth1", 0}}), tt.hasForceForwarding) {
+			got = append(got, s.Name)
+		}
+		if fmt.Sprint(got) != tt.want {
+			t.Errorf("%s: %v, want %s", name, got, tt.want)
+		}
+	}
+}
+
+func TestFollowIsDerivedOnADirectorThatIsAServer(t *testing.T) {
+	t.Parallel()
+	server, d := recommended.Facts{Addresses: []netip.Addr{st.Address(1).Addr()}}, st.State(st.Web(on))
+	shared := server
+	shared.SharesIPVS = true
+
+	key := spec.ServerKey{VirtualServer: "web", Address: st.Address(1)}
+	removed := st.With(d, d.RemoveServer(key, spec.DefaultDrainTimeout, time.Now())...)
+
+	for name, tt := range map[string]struct {
+		desired spec.Desired
+		facts   recommended.Facts
+		want    string
+	}{
+		"dr":                   {d, server, "vi"},
+		"tunnel":               {st.State(st.Web(on, `"forwarding_method":"tunnel"`)), server, "vi"},
+		"it is being removed":  {removed, server, "vi"},
+		"another director":     {d, recommended.Facts{Addresses: []netip.Addr{st.Address(3).Addr()}}, ""},
+		"nat":                  {st.State(st.Web(on, `"forwarding_method":"nat"`)), server, ""},
+		"no instance has it":   {st.State(st.Web(on, `"address":"192.0.2.101"`)), server, ""},
+		"beside anycast":       {st.With(d, st.Anycast("any", 101)), server, ""},
+		"beside other IPVS":    {d, shared, ""},
+		"not recommended":      {st.State(), server, ""},
+		"an explicit instance": {st.State(st.Web(on, `"follow":"other"`)), server, "other"},
+	} {
+		if running, _ := recommended.Derive(tt.desired, tt.facts); running.VirtualServers["web"].Follow != tt.want {
+			t.Errorf("%s: follow is %q, want %q", name, running.VirtualServers["web"].Follow, tt.want)
+		}
+	}
+}
+
+func TestOnlyALinkForAdvertsIsNotTracked(t *testing.T) {
+	t.Parallel()
+	const cable = `"interface":"eth1","address_options":{"192.0.2.100/24":{"interface":"eth0"}}`
+
+	for name, tt := range map[string]struct {
+		options      string
+		apart, wants bool
+	}{
+		"a cable":              {cable, true, false},
+		"the API uses it too":  {cable, false, true},
+		"the VIP is there":     {on, true, true},
+		"an excluded one is":   {cable + `,"excluded_addresses":[{"address":"10.0.0.1/24"}]`, true, true},
+		"a route is":           {cable + `,"virtual_routes":[{"destination":"10.0.0.0/8"}]`, true, true},
+		"hooks move addresses": {`"virtual_addresses":[]`, true, true},
+		"an explicit true":     {cable + `,"track_primary_interface":true`, true, true},
+		"a tracker":            {cable + `,"track_interfaces":{"eth1":{"weight":-5}}`, true, true},
+		"not recommended":      {cable + `,"recommended":false`, true, true},
+	} {
+		d := st.With(spec.Desired{}, st.Instance("vi", 100, on, tt.options))
+		running, _ := recommended.Derive(d, recommended.Facts{ReachedApart: map[string]bool{"vi": tt.apart}})
+
+		if v := running.VRRPInstances["vi"]; v.TracksPrimaryInterface() != tt.wants {
+			t.Errorf("%s: the interface is tracked: %t", name, !tt.wants)
 		}
 	}
 }

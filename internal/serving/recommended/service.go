@@ -1,7 +1,10 @@
 package recommended
 
 import (
+	"maps"
 	"net/netip"
+	"slices"
+	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -26,21 +29,43 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 	}
 
-	udp := udpHashesOf(d)
+	udp, instanceOf := udpHashesOf(d), sync.OnceValue(func() map[netip.Addr]string { return instancesByVIP(d) })
 	all := map[string]*spec.DerivedService{}
 	for name, v := range d.VirtualServers {
 		if !v.Recommended {
 			continue
 		}
 
+		// The other values depend on follow. It turns on a sysctl for the whole host, which anycast and other programs may not survive.
+		var follow string
+		if mayFollow := v.Follow == "" && len(anycast) == 0 && !facts.SharesIPVS; mayFollow && d.ForwardsTo(name, facts.Addresses) {
+			follow = instanceOf()[v.Address]
+			v.Follow = follow
+		}
+
 		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
 		derived := deriveService(&v, mayBeAnycast || causesFault[name])
+		if follow != "" {
+			derived.Follow = follow
+			derived.Reasons["/follow"] = "this director is also a real server, and as a backup it would balance connections a second time"
+		}
 		if reason := reasonToQuiesce(&v, udp, facts); reason != "" && !resetsWithoutDefaults(d, &v, facts) {
 			derived.OnFailure, derived.Reasons["/on_failure"] = spec.Quiesce, reason
 		}
 
 		if len(derived.Reasons) > 0 {
 			all[name] = &derived
+		}
+	}
+	return all
+}
+
+// instancesByVIP picks either instance while a VIP moves between two. A service stays in the table as long as one of them holds its VIP.
+func instancesByVIP(d spec.Desired) map[netip.Addr]string {
+	all := map[netip.Addr]string{}
+	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
+		for _, vip := range d.VRRPInstances[name].VIPs() {
+			all[vip] = name
 		}
 	}
 	return all
@@ -120,7 +145,7 @@ func deriveService(v *spec.VirtualServer, withdrawsVIP bool) spec.DerivedService
 	}
 
 	// With these, the operator has decided what happens when the servers fail.
-	hasPlan := v.FailOpen != nil || v.SorryServer != nil || len(v.Notify) > 0 || v.Quorum != spec.DefaultQuorum() || withdrawsVIP
+	hasPlan := v.FailOpen != nil || v.SorryServer != nil || runsProgramIn(v.Notify, spec.ServiceDown) || v.Quorum != spec.DefaultQuorum() || withdrawsVIP
 	if !hasPlan && (v.HealthCheck == nil || MayFailOpen(v, spec.RealServer{})) && !v.Fences(spec.RealServer{}) {
 		derived.FailOpen = true
 		derived.Reasons["/fail_open"] = "a health page that moves or is slow on all servers would stop the service"

@@ -14,6 +14,7 @@ const (
 	ExpireNodestConn        = "net.ipv4.vs.expire_nodest_conn"
 	ExpireQuiescentTemplate = "net.ipv4.vs.expire_quiescent_template"
 	ConnReuseMode           = "net.ipv4.vs.conn_reuse_mode"
+	Conntrack               = "net.ipv4.vs.conntrack"
 )
 
 // Survey is what the virtual servers of a director need from its sysctls, or rule out. Equal surveys derive the same IPVS sysctls.
@@ -108,31 +109,45 @@ func (s Survey) IPVSSysctls() []spec.DerivedSysctl {
 	return all
 }
 
-// DerivesForwarding reports whether a director enables the forwarding that a virtual server's nat servers need. That of IPv6 is
-// host-wide, so it stays the operator's decision.
-func DerivesForwarding(d spec.Desired, v *spec.VirtualServer) bool {
-	return v.Recommended && v.AddressFamily() == spec.IPv4 && !isOff(sysctlsOf(d).IPForward)
+// DerivesForwarding reports whether a director enables the forwarding that a virtual server's nat servers need. For IPv6, that takes
+// a kernel with force_forwarding. The host-wide setting turns the host into a router, so it stays the operator's decision.
+func DerivesForwarding(d spec.Desired, v *spec.VirtualServer, hasForceForwarding bool) bool {
+	if v.AddressFamily() == spec.IPv6 {
+		return v.Recommended && hasForceForwarding && !isOff(sysctlsOf(d).IPv6Forward)
+	}
+	return v.Recommended && !isOff(sysctlsOf(d).IPForward)
 }
 
-// Forwarding is the setting of an interface that lets the host forward what arrives on it.
-const Forwarding = "forwarding"
-
-// InterfaceSysctl returns the name of an interface's IPv4 setting, as sysctl(8) writes it.
-func InterfaceSysctl(iface, setting string) string {
-	return "net.ipv4.conf." + strings.ReplaceAll(iface, ".", "/") + "." + setting
+// ForwardingSysctl returns the name of the setting that lets the host forward what arrives on an interface.
+func ForwardingSysctl(family spec.Family, iface string) string {
+	if family == spec.IPv6 {
+		return interfaceSysctl(family, iface, "force_forwarding")
+	}
+	return interfaceSysctl(family, iface, "forwarding")
 }
 
-// InterfaceSysctls returns the sysctls that the IPv4 nat servers of some virtual servers need. Forwarding is enabled only on the
-// interfaces toward them, because ip_forward would also let clients reach them directly.
-func InterfaceSysctls(d spec.Desired, routes Routes) []spec.DerivedSysctl {
+// IsForwardingSysctl reports whether a name is a result of ForwardingSysctl.
+func IsForwardingSysctl(name string) bool { return strings.HasSuffix(name, "forwarding") }
+
+// interfaceSysctl returns the name of an interface's setting, as sysctl(8) writes it.
+func interfaceSysctl(family spec.Family, iface, setting string) string {
+	prefix := "net.ipv4.conf."
+	if family == spec.IPv6 {
+		prefix = "net.ipv6.conf."
+	}
+	return prefix + strings.ReplaceAll(iface, ".", "/") + "." + setting
+}
+
+// InterfaceSysctls returns the sysctls that the nat servers of some virtual servers need. Forwarding is enabled only on the
+// interfaces toward them, because the host-wide setting would also let clients reach them directly.
+func InterfaceSysctls(d spec.Desired, routes Routes, hasForceForwarding bool) []spec.DerivedSysctl {
 	all := map[string]spec.DerivedSysctl{}
-	add := func(iface, setting string, value int, reason string) {
-		name := InterfaceSysctl(iface, setting)
+	add := func(name string, value int, reason string) {
 		all[name] = spec.DerivedSysctl{Name: name, Value: value, Reason: reason}
 	}
 
 	for name, v := range d.VirtualServers {
-		if !v.Recommended || v.AddressFamily() != spec.IPv4 {
+		if !v.Recommended {
 			continue
 		}
 
@@ -143,22 +158,22 @@ func InterfaceSysctls(d spec.Desired, routes Routes) []spec.DerivedSysctl {
 			}
 		}
 
-		// With source NAT, a server responds to the director's own address, which no redirect can change.
+		// With source NAT, a server responds to the director's own address, which no redirect can change. IPv6 has no such setting.
 		var clientSide []string
-		if len(interfaces) > 0 && v.SourceNAT == nil && v.Address.IsValid() {
+		if len(interfaces) > 0 && v.SourceNAT == nil && v.Address.Is4() {
 			clientSide = routes.Toward(v.Address)
 		}
 
 		for iface := range interfaces {
-			if DerivesForwarding(d, &v) {
-				add(iface, Forwarding, 1, "the responses of nat servers arrive on this interface")
+			if DerivesForwarding(d, &v, hasForceForwarding) {
+				add(ForwardingSysctl(v.AddressFamily(), iface), 1, "the responses of nat servers arrive on this interface")
 			}
 
 			// The kernel sends redirects if either of the two settings is on.
 			if slices.Contains(clientSide, iface) {
 				const reason = "ICMP redirects would make nat servers on the VIP's network bypass the director"
-				add(iface, "send_redirects", 0, reason)
-				add("all", "send_redirects", 0, reason)
+				add(interfaceSysctl(spec.IPv4, iface, "send_redirects"), 0, reason)
+				add(interfaceSysctl(spec.IPv4, "all", "send_redirects"), 0, reason)
 			}
 		}
 	}
