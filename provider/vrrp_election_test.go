@@ -61,9 +61,9 @@ func TestVirtualMACAndAcceptModeAreSetChangedAndImported(t *testing.T) {
 	has := func(want bool) func() {
 		return func() {
 			for name, d := range directors {
-				if got := d.store.Desired().VRRPInstances["web"]; got.VirtualMAC != want || got.AcceptMode == want {
+				if got := d.store.Desired().VRRPInstances["web"]; got.VirtualMAC != want || got.Accepts() == want {
 					t.Errorf("%s has virtual_mac %t and accept_mode %t, want %t and %t", name, got.VirtualMAC,
-						got.AcceptMode, want, !want)
+						got.Accepts(), want, !want)
 				}
 			}
 		}

@@ -306,12 +306,12 @@ func (v *instance) completeAccept(strict bool) {
 	acceptApplies := v.accept != nil && v.Version != spec.VRRPv2
 
 	switch {
-	case v.owner && !v.AcceptMode:
-		v.AcceptMode = true
+	case v.owner && !v.Accepts():
+		v.AcceptMode = new(true)
 		v.note(v.accept, "it has no effect at priority 255")
 	case v.owner:
-	case !v.AcceptMode && v.Version == spec.VRRPv2:
-		v.AcceptMode = true
+	case !v.Accepts() && v.Version == spec.VRRPv2:
+		v.AcceptMode = new(true)
 		v.differ(v.at, "no_accept requires version 3: packets to the addresses are accepted")
 	case strict && !acceptApplies:
 		v.todo(v.at, "vrrp_strict made keepalived drop packets to its addresses, including ping: an agent accepts them")

@@ -35,6 +35,9 @@ func (c *configuration) recommendRouters() {
 		if r.ChecksumCompatibility == spec.ChecksumRFC9568 {
 			r.ChecksumCompatibility = ""
 		}
+		if r.Accepts() {
+			r.AcceptMode = nil
+		}
 		r.TrackScripts, r.TrackInterfaces = withoutZeroWeights(r.TrackScripts), withoutZeroWeights(r.TrackInterfaces)
 	}
 }
@@ -48,7 +51,7 @@ func withoutZeroWeights(tracks map[string]spec.Track) map[string]spec.Track {
 	return tracks
 }
 
-// keepRouters turns off the yield_on and the weights that any director would derive for some virtual routers.
+// keepRouters turns off the yield_on, the weights and the closed SSH port that any director would derive for some virtual routers.
 func (c *configuration) keepRouters(routers []*router) {
 	var all []recommended.Values
 	for _, d := range c.directors {
@@ -70,6 +73,9 @@ func (r *router) keep(derived *spec.DerivedInstance) {
 
 	if derived.YieldOn != nil {
 		r.YieldOn = []string{}
+	}
+	if derived.WithoutSSH != nil {
+		r.AcceptMode = new(true)
 	}
 	for name := range derived.Weights {
 		tracker := r.TrackScripts[name]
@@ -191,7 +197,7 @@ func (c *configuration) gains() string {
 	}
 	for _, b := range c.services {
 		gain("connection sync", derivesSync(b.VirtualServer))
-		gain("forwarding for nat", b.ForwardingMethod == spec.NAT && recommended.DerivesForwarding(stored, &b.VirtualServer))
+		gain("forwarding for nat", b.ForwardingMethod == spec.NAT && recommended.DerivesForwarding(stored, &b.VirtualServer, false))
 
 		if v := derived.Services[b.name]; v != nil {
 			gain("probes of the servers", len(b.servers) > 1 && (v.Probe || v.ProbeVIP && b.HealthCheck != nil))

@@ -132,7 +132,7 @@ type defaults map[string]object
 
 func newDefaults() defaults {
 	instance, service := spec.DefaultVRRPInstance(), spec.DefaultVirtualServer()
-	instance.Recommended, instance.ChecksumCompatibility = true, ""
+	instance.Recommended, instance.ChecksumCompatibility, instance.AcceptMode = true, "", nil
 	service.Recommended, service.Scheduler = true, recommended.Scheduler
 
 	tls := fieldsOf(spec.DefaultTLSCheck())

@@ -136,10 +136,10 @@ func instanceWords(all *index) vocabulary[*instance] {
 		word{name: "use_vmac_addr", lost: "only the addresses of the instance's own interface have the virtual MAC"},
 		word{name: "use_ipvlan", lost: "an ipvlan has its parent's MAC: the addresses are on the interface itself"},
 		word{name: "accept", take: func(v *instance, s *statement) {
-			v.AcceptMode, v.accept = true, s
+			v.AcceptMode, v.accept = new(true), s
 			v.idle(s, "it is the default")
 		}},
-		word{name: "no_accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = false, s }},
+		word{name: "no_accept", take: func(v *instance, s *statement) { v.AcceptMode, v.accept = new(false), s }},
 		word{name: "strict_mode", take: boolean(func(v *instance, s *statement, on bool) {
 			v.strict = &on
 			v.idle(s, "%s", strictIs)

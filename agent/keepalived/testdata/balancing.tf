@@ -30,6 +30,7 @@ resource "lvs_vrrp_instance" "front" {
   interface         = "eth0"
   version           = 2
   virtual_addresses = ["192.0.2.41/24", "192.0.2.42/24"]
+  accept_mode       = true
   yield_on          = []
   notify = {
     all = {

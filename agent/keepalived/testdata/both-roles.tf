@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "web" {
   version             = 2
   virtual_addresses   = ["192.0.2.45/24"]
   unicast_minimum_ttl = 1
+  accept_mode         = true
   yield_on            = []
   unicast             = true
   members = {

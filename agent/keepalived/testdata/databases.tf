@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "db" {
   interface         = "eth0"
   version           = 2
   virtual_addresses = ["192.0.2.23/24"]
+  accept_mode       = true
   yield_on          = []
   members           = { d1 = { priority = 101 }, d2 = { priority = 100 } }
   depends_on        = [lvs_real_server.mysql_d1, lvs_real_server.http, lvs_real_server.mysql_d2]

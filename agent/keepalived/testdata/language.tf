@@ -48,6 +48,7 @@ resource "lvs_vrrp_instance" "web" {
   interface         = "eth0"
   version           = 2
   virtual_addresses = ["192.0.2.26/24"]
+  accept_mode       = true
   yield_on          = []
   notify = {
     all = {

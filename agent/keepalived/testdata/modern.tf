@@ -35,6 +35,7 @@ resource "lvs_vrrp_instance" "six" {
   preempt                = false
   advertisement_interval = "500ms"
   virtual_addresses      = ["fe80::35/64", "2001:db8::35/64"]
+  accept_mode            = true
   yield_on               = []
   members                = { d1 = { priority = 150 }, d2 = { priority = 100 } }
   depends_on             = [lvs_real_server.http]

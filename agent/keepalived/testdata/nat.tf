@@ -22,6 +22,7 @@ resource "lvs_vrrp_instance" "outside" {
   interface         = "eth0"
   version           = 2
   virtual_addresses = ["192.0.2.31/24", "192.0.2.32/24"]
+  accept_mode       = true
   virtual_routes = [
     { destination = "203.0.113.0/24", via = "192.0.2.1", interface = "eth0", metric = 20 },
   ]

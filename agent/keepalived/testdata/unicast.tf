@@ -23,6 +23,7 @@ resource "lvs_vrrp_instance" "dns" {
   virtual_addresses      = ["192.0.2.36/24"]
   checksum_compatibility = "rfc5798"
   unicast_minimum_ttl    = 1
+  accept_mode            = true
   yield_on               = []
   unicast                = true
   members = {

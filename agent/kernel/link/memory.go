@@ -297,12 +297,15 @@ func (m *Memory) String() string {
 }
 
 // DropPacketsTo records the addresses.
-func (m *Memory) DropPacketsTo(addresses []netip.Addr) error {
+func (m *Memory) DropPacketsTo(addresses, _ []netip.Addr) error {
 	m.host.mu.Lock()
 	defer m.host.mu.Unlock()
 	m.host.dropped = slices.Clone(addresses)
 	return nil
 }
+
+// CannotFilter is false.
+func (*Memory) CannotFilter() bool { return false }
 
 // AdmitServices does nothing, because no packet arrives.
 func (*Memory) AdmitServices(spec.Desired) error { return nil }

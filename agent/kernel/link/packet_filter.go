@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/google/nftables"
 	"github.com/mdlayher/netlink"
@@ -24,9 +25,28 @@ type packetFilter struct {
 	empty bool
 	// services is the last argument of AdmitServices.
 	services spec.Desired
-	// addresses and openings are those of the last table that was written.
-	addresses []netip.Addr
-	openings  []opening
+	// closed and openings are those of the last table that was written.
+	closed   closedAddresses
+	openings []opening
+	// unsupported is set if the kernel has rejected a new table that would only have closed SSH.
+	unsupported atomic.Bool
+}
+
+// closedAddresses has the sorted addresses that drop all packets, and those that only drop new connections to SSH.
+type closedAddresses struct{ all, ssh []netip.Addr }
+
+func (c closedAddresses) isEmpty() bool { return len(c.all)+len(c.ssh) == 0 }
+
+// sets returns the nftables sets of a table with their addresses.
+func (c closedAddresses) sets(table *nftables.Table) map[*nftables.Set][]netip.Addr {
+	sets := map[*nftables.Set][]netip.Addr{}
+	for family, f := range familyFilters() {
+		for name, addresses := range map[string][]netip.Addr{f.set: c.all, f.sshSet: c.ssh} {
+			ofFamily := slices.DeleteFunc(slices.Clone(addresses), func(a netip.Addr) bool { return spec.FamilyOf(a) != family })
+			sets[&nftables.Set{Table: table, Name: name, KeyType: f.kind}] = ofFamily
+		}
+	}
+	return sets
 }
 
 const (
@@ -37,18 +57,21 @@ const (
 	filterBuffer = 16 << 20
 )
 
-// DropPacketsTo drops packets to these addresses and to no others. A repeated call only reverts external changes.
-func (k *Kernel) DropPacketsTo(addresses []netip.Addr) error {
+// DropPacketsTo implements vrrp.PacketFilter. Nobody has asked for withoutSSH, so a kernel that cannot do that is no error.
+func (k *Kernel) DropPacketsTo(addresses, withoutSSH []netip.Addr) error {
 	f := k.filter
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if len(addresses) == 0 && f.empty {
+	closed := closedAddresses{slices.Compact(sortedAddrs(addresses)), slices.Compact(sortedAddrs(withoutSSH))}
+	if closed.isEmpty() && f.empty {
 		return nil
 	}
-	addresses = slices.Compact(sortedAddrs(addresses))
-	return f.write(addresses, openingsOf(f.services, addresses))
+	return f.write(closed, openingsOf(f.services, closed.all))
 }
+
+// CannotFilter reports whether withoutSSH has no effect on this kernel. It does not block.
+func (k *Kernel) CannotFilter() bool { return k.filter.unsupported.Load() }
 
 // AdmitServices exempts the ports of the virtual servers from DropPacketsTo.
 func (k *Kernel) AdmitServices(d spec.Desired) error {
@@ -57,28 +80,32 @@ func (k *Kernel) AdmitServices(d spec.Desired) error {
 	defer f.mu.Unlock()
 
 	f.services = d
-	openings := openingsOf(d, f.addresses)
+	openings := openingsOf(d, f.closed.all)
 	if slices.Equal(openings, f.openings) {
 		return nil
 	}
-	return f.write(f.addresses, openings)
+	return f.write(f.closed, openings)
 }
 
 // write makes the table match. The caller holds mu.
-func (f *packetFilter) write(addresses []netip.Addr, openings []opening) error {
+func (f *packetFilter) write(closed closedAddresses, openings []opening) error {
 	existing, err := f.findTable()
-	if err != nil && len(addresses) == 0 {
-		return nil // a kernel without nftables drops nothing
-	}
 	if err == nil {
-		err = f.replaceTable(addresses, filterChains(openings), existing)
+		err = f.replaceTable(closed, filterChains(openings, len(closed.ssh) > 0), existing)
+	}
+
+	if lacksNftables := err != nil && existing == nil; lacksNftables && len(closed.all) == 0 {
+		if len(closed.ssh) > 0 {
+			f.unsupported.Store(true)
+		}
+		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("add nftables rules that drop packets to addresses with accept_mode = false: %w", kmod.Explain(err, "nf_tables"))
 	}
 
-	f.addresses, f.openings = addresses, openings
-	f.empty = len(addresses) == 0
+	f.closed, f.openings = closed, openings
+	f.empty = closed.isEmpty()
 	return nil
 }
 
@@ -104,18 +131,18 @@ func enlargeBuffers(socket *netlink.Conn) error {
 }
 
 // replaceTable creates the table for these addresses. If the table exists and differs, it is deleted first.
-func (f *packetFilter) replaceTable(addresses []netip.Addr, chains []filterChain, existing *nftables.Table) error {
+func (f *packetFilter) replaceTable(closed closedAddresses, chains []filterChain, existing *nftables.Table) error {
 	table := &nftables.Table{Name: filterTable, Family: nftables.TableFamilyINet}
 	if existing != nil {
 		isDormant := existing.Flags&nftables.TableFlagDormant != 0
-		if len(addresses) > 0 && !isDormant && f.hasRules(table, chains) && slices.Equal(f.droppedAddresses(table), addresses) {
+		if !closed.isEmpty() && !isDormant && f.hasRules(table, chains) && f.hasAddresses(table, closed) {
 			return nil
 		}
 		f.conn.DelTable(table)
 	}
 
-	if len(addresses) > 0 {
-		if err := f.addTable(table, addresses, chains); err != nil {
+	if !closed.isEmpty() {
+		if err := f.addTable(table, closed, chains); err != nil {
 			return err
 		}
 	}
@@ -134,32 +161,31 @@ func (f *packetFilter) hasRules(table *nftables.Table, chains []filterChain) boo
 	return true
 }
 
-// droppedAddresses returns the addresses in the table, or nil if a set is missing.
-func (f *packetFilter) droppedAddresses(table *nftables.Table) (all []netip.Addr) {
-	for _, r := range familyFilters() {
-		elements, err := f.conn.GetSetElements(&nftables.Set{Table: table, Name: r.set})
-		if err != nil {
-			return nil
-		}
+func (f *packetFilter) hasAddresses(table *nftables.Table, closed closedAddresses) bool {
+	for set, want := range closed.sets(table) {
+		elements, err := f.conn.GetSetElements(&nftables.Set{Table: table, Name: set.Name})
+
+		var has []netip.Addr
 		for _, e := range elements {
 			if ip, ok := netip.AddrFromSlice(e.Key); ok {
-				all = append(all, ip)
+				has = append(has, ip)
 			}
+		}
+		if err != nil || !slices.Equal(sortedAddrs(has), want) {
+			return false
 		}
 	}
-	return sortedAddrs(all)
+	return true
 }
 
-func (f *packetFilter) addTable(table *nftables.Table, addresses []netip.Addr, chains []filterChain) error {
+func (f *packetFilter) addTable(table *nftables.Table, closed closedAddresses, chains []filterChain) error {
 	f.conn.AddTable(table)
-	for family, r := range familyFilters() {
+	for set, addresses := range closed.sets(table) {
 		var elements []nftables.SetElement
 		for _, ip := range addresses {
-			if spec.FamilyOf(ip) == family {
-				elements = append(elements, nftables.SetElement{Key: ip.AsSlice()})
-			}
+			elements = append(elements, nftables.SetElement{Key: ip.AsSlice()})
 		}
-		if err := f.conn.AddSet(&nftables.Set{Table: table, Name: r.set, KeyType: r.kind}, elements); err != nil {
+		if err := f.conn.AddSet(set, elements); err != nil {
 			return err
 		}
 	}

@@ -80,9 +80,10 @@ func portsTakenBy(v *spec.VirtualServer) []spec.PortRange {
 
 // familyFilter describes the filter of one address family.
 type familyFilter struct {
-	set    string
-	family byte // NFPROTO_IPV4 or NFPROTO_IPV6
-	kind   nftables.SetDatatype
+	// set and sshSet name the sets of closedAddresses.
+	set, sshSet string
+	family      byte // NFPROTO_IPV4 or NFPROTO_IPV6
+	kind        nftables.SetDatatype
 	// source and destination are offsets in the IP header.
 	source, destination uint32
 	// icmpErrors are the types from "destination unreachable" to "parameter problem".
@@ -92,10 +93,13 @@ type familyFilter struct {
 
 func familyFilters() map[spec.Family]familyFilter {
 	return map[spec.Family]familyFilter{
-		spec.IPv4: {"refused4", unix.NFPROTO_IPV4, nftables.TypeIPAddr, 12, 16, unix.IPPROTO_ICMP, []byte{3, 11, 12}},
-		spec.IPv6: {"refused6", unix.NFPROTO_IPV6, nftables.TypeIP6Addr, 8, 24, unix.IPPROTO_ICMPV6, []byte{1, 2, 3, 4}},
+		spec.IPv4: {"refused4", "no-ssh4", unix.NFPROTO_IPV4, nftables.TypeIPAddr, 12, 16, unix.IPPROTO_ICMP, []byte{3, 11, 12}},
+		spec.IPv6: {"refused6", "no-ssh6", unix.NFPROTO_IPV6, nftables.TypeIP6Addr, 8, 24, unix.IPPROTO_ICMPV6, []byte{1, 2, 3, 4}},
 	}
 }
+
+// destinationPort has the same offset in TCP, UDP and SCTP.
+const destinationPort = 2
 
 type filterChain struct {
 	name   string
@@ -118,7 +122,7 @@ func accept(comment string, match ...[]expr.Any) filterRule {
 }
 
 // filterChains returns the chain for the packets to the addresses, and the one that leads there.
-func filterChains(openings []opening) []filterChain {
+func filterChains(openings []opening, closesSSH bool) []filterChain {
 	lo := make([]byte, unix.IFNAMSIZ)
 	copy(lo, "lo")
 
@@ -139,6 +143,9 @@ func filterChains(openings []opening) []filterChain {
 		f := familyFilters()[family]
 		leave := &expr.Verdict{Kind: expr.VerdictGoto, Chain: toVIP.name}
 		input.rules = append(input.rules, filterRule{"to an " + string(family) + " VIP", append(f.inSet(f.destination), leave)})
+		if closesSSH {
+			input.rules = append(input.rules, f.sshRule(family, lo))
+		}
 
 		if len(openings) > 0 {
 			toVIP.rules = append(toVIP.rules, f.serviceRules()...)
@@ -147,6 +154,26 @@ func filterChains(openings []opening) []filterChain {
 
 	toVIP.rules = append(toVIP.rules, filterRule{"accept_mode = false", []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}})
 	return []filterChain{toVIP, input}
+}
+
+// sshRule drops only the first packet, so that the session which applies the rule survives it.
+func (f familyFilter) sshRule(family spec.Family, lo []byte) filterRule {
+	const flagsAt, syn, ack = 13, 0x02, 0x10
+
+	return filterRule{"SSH on an " + string(family) + " VIP that only balances", slices.Concat(
+		equals(expr.MetaKeyL4PROTO, []byte{unix.IPPROTO_TCP}),
+		[]expr.Any{
+			&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: destinationPort, Len: 2},
+			&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: binary.BigEndian.AppendUint16(nil, spec.SSHPort)},
+			&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: flagsAt, Len: 1},
+			&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 1, Mask: []byte{syn | ack}, Xor: []byte{0}},
+			&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{syn}},
+			&expr.Meta{Key: expr.MetaKeyIIFNAME, Register: 1},
+			&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: lo},
+		},
+		f.loadAddress(f.destination),
+		[]expr.Any{&expr.Lookup{SourceRegister: 1, SetName: f.sshSet}, &expr.Verdict{Kind: expr.VerdictDrop}},
+	)}
 }
 
 // serviceRules admits what virtual servers need besides their ports. A local server needs ICMP errors to find the path MTU. A local
@@ -164,7 +191,6 @@ func (o opening) rule() filterRule {
 		return accept(fmt.Sprintf("mark %d", o.mark), equals(expr.MetaKeyMARK, binary.NativeEndian.AppendUint32(nil, o.mark)))
 	}
 
-	const destinationPort = 2 // the offset is the same in all three protocols
 	protocol := map[spec.Protocol]byte{spec.TCP: unix.IPPROTO_TCP, spec.UDP: unix.IPPROTO_UDP, spec.SCTP: unix.IPPROTO_SCTP}[o.protocol]
 	first, last := binary.BigEndian.AppendUint16(nil, o.ports.First), binary.BigEndian.AppendUint16(nil, o.ports.Last)
 	f := familyFilters()[spec.FamilyOf(o.address)]

@@ -33,9 +33,9 @@ func DerivedInt(description string) schema.Attribute {
 	}
 }
 
-// DerivedBool is a boolean that the directors derive with recommended, and that is otherwise false.
-func DerivedBool(description string) schema.Attribute {
-	defaults := twoDefaults[types.Bool]{types.BoolNull(), types.BoolValue(false), types.BoolUnknown()}
+// DerivedBool is a boolean that the directors derive with recommended, and that is otherwise plain.
+func DerivedBool(plain bool, description string) schema.Attribute {
+	defaults := twoDefaults[types.Bool]{types.BoolNull(), types.BoolValue(plain), types.BoolUnknown()}
 	return schema.BoolAttribute{
 		Optional: true, Computed: true, MarkdownDescription: description,
 		PlanModifiers: []planmodifier.Bool{boolDefaults{defaults}},

@@ -14,7 +14,8 @@ const recommendedText = `This plan turns on recommended, which is the default. T
   - Virtual servers sync their connections, default to the wrr scheduler, and keep the servers that passed last if the health ` +
 	`page fails on all.
   - Real servers are probed if they have no check, and on the VIP with dr and tunnel.
-  - Clients leave a failed or drained server even with persistence or a reused port, and nat gets IPv4 forwarding.
+  - Clients leave a failed or drained server even with persistence or a reused port, and nat gets forwarding.
+  - A VIP that only has virtual servers no longer leads to SSH.
 
 Values that you have set stay in effect. The update interrupts no traffic, and moves no healthy VIP. Afterward, lvs-agent status ` +
 	`--json shows each derived value.

@@ -102,7 +102,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 		v.VirtualAddresses = append(v.VirtualAddresses, prefix)
 	}
 
-	v.AcceptMode = attribute.BoolOr(m.AcceptMode, v.AcceptMode)
+	v.AcceptMode = knownBool(m.AcceptMode)
 	v.VirtualMAC = attribute.BoolOr(m.VirtualMAC, v.VirtualMAC)
 	m.protocolToSpec(&v)
 	v.AddressOptions = addressOptionsSpec(m.AddressOptions)
@@ -112,9 +112,7 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.GARP = garpObject.Read(m.GARP)
 
 	v.SyncGroup = m.SyncGroup.ValueString()
-	if !attribute.BoolOr(m.TrackPrimaryInterface, true) {
-		v.TrackPrimaryInterface = new(false)
-	}
+	v.TrackPrimaryInterface = knownBool(m.TrackPrimaryInterface)
 	v.TrackScripts = trackObject.ReadMap(m.TrackScripts, types.Map{})
 	v.TrackInterfaces = trackObject.ReadMap(m.TrackInterfaces, types.Map{})
 	v.TrackVirtualServers = trackObject.ReadMap(m.TrackVirtualServers, types.Map{})
@@ -129,6 +127,14 @@ func (m *instanceModel) sharedSpec() spec.VRRPInstance {
 	v.Recommended = attribute.BoolOr(m.Recommended, true)
 	v.FillDefaults()
 	return v
+}
+
+// knownBool returns nil for a value that is null or unknown.
+func knownBool(b types.Bool) *bool {
+	if b.IsUnknown() {
+		return nil
+	}
+	return b.ValueBoolPointer()
 }
 
 // FromSpecs sets the attributes from the values that all directors agree on, and the members from those of single
@@ -196,7 +202,7 @@ func (m *instanceModel) sharedFromSpec(v spec.VRRPInstance) {
 	m.AdvertisementInterval = attribute.DurationValue(v.AdvertisementInterval)
 
 	m.VirtualAddresses = attribute.TextList(v.VirtualAddresses, cidrtypes.NewIPPrefixValue)
-	m.AcceptMode = types.BoolValue(v.AcceptMode)
+	m.AcceptMode = types.BoolPointerValue(v.AcceptMode)
 	m.VirtualMAC = types.BoolValue(v.VirtualMAC)
 	m.AddressOptions = addressOptionsValue(v.AddressOptions, m.AddressOptions)
 	m.ExcludedAddresses = excludedAddressObject.ListValue(v.ExcludedAddresses, m.ExcludedAddresses)
@@ -208,7 +214,7 @@ func (m *instanceModel) sharedFromSpec(v spec.VRRPInstance) {
 	if v.SyncGroup != "" {
 		m.SyncGroup = types.StringValue(v.SyncGroup)
 	}
-	if !v.TracksPrimaryInterface() || !m.TrackPrimaryInterface.ValueBool() { // an explicit true stays
+	if lacksExplicitTrue := !v.Recommended && v.TracksPrimaryInterface() && m.TrackPrimaryInterface.ValueBool(); !lacksExplicitTrue {
 		m.TrackPrimaryInterface = types.BoolPointerValue(v.TrackPrimaryInterface)
 	}
 	m.TrackScripts = trackObject.MapValue(v.TrackScripts, m.TrackScripts)
@@ -320,11 +326,12 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"`00:00:5e:00:02:VRID` for IPv6) instead of the director's. Neighbor caches then stay valid during a "+
 					"failover, which brings up an interface that already has the addresses. The network must allow "+
 					"directors to send from more than one MAC address, which many hypervisors and clouds do not."),
-			"accept_mode": attribute.Bool(d.AcceptMode,
+			"accept_mode": attribute.DerivedBool(true,
 				"Whether programs on the active director, such as a proxy or SSH, are reachable on the VIPs. This is "+
 					"Accept_Mode in RFC 9568, where it is off by default. With `false` (version 3 only), only virtual servers "+
 					"and neighbor discovery work on them, and they do not respond to ping. The address owner (priority 255) "+
-					"always accepts all packets."),
+					"always accepts all packets. If you omit it, programs are reachable, but with `recommended`, a VIP that only has "+
+					"virtual servers [does not lead to SSH](../guides/firewalls.md#other-ports-of-a-vip)."),
 			"address_options":    addressOptionsAttribute(),
 			"excluded_addresses": excludedAddressesAttribute(),
 			"virtual_routes":     virtualRoutesAttribute(),
@@ -338,10 +345,10 @@ func instanceSchema(ctx context.Context) schema.Schema {
 					"`A-Z`, `a-z`, `0-9`, `_`, `.` and `-`. A group exists as long as an instance references it.",
 			},
 			"track_primary_interface": attribute.OptionalBool("Whether the instance is in `fault` while its `interface` is " +
-				"down or has no carrier. Defaults to `true`. Set it to `false` if adverts use a direct cable, and note the " +
-				"[risk of a split brain](../guides/vrrp.md#direct-cable)."),
+				"down or has no carrier. Defaults to `true`, unless `recommended` derives `false` for a " +
+				"[link that only carries adverts](../guides/vrrp.md#direct-cable)."),
 			"recommended": attribute.Bool(true, "Whether the directors [derive the safe value](../guides/guarantee.md#defaults) of `yield_on`, "+
-				"`drain_timeout`, `checksum_compatibility` and a tracker's `weight` and `proves_service` where you omit them. `false` is "+
+				"`drain_timeout`, `accept_mode`, `track_primary_interface`, `checksum_compatibility` and a tracker's `weight` and `proves_service` where you omit them. `false` is "+
 				"plain VRRP."),
 			"track_scripts": trackAttribute("Check scripts (`lvs_check_script`)", "its check succeeds"),
 			"yield_on": schema.SetAttribute{

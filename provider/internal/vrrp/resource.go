@@ -37,7 +37,7 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Warnings = instanceWarnings
 	k.Review = review
 	k.Impact = func(_ context.Context, p *impact.Plan, c change) diag.Diagnostics {
-		return p.ExplainRecommendedInstance(c)
+		return append(p.ExplainRecommendedInstance(c), sshWarning(c)...)
 	}
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure

@@ -2,10 +2,12 @@ package wiretest
 
 import (
 	"errors"
+	"net"
 	"net/netip"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/nftables"
 
@@ -46,7 +48,7 @@ func TestKernel_RemovesTheFilterTableAfterAnExternalChange(t *testing.T) {
 	k := open(t, h, &link.MemoryLedger{})
 	drop := func(addresses ...netip.Addr) {
 		t.Helper()
-		if err := h.Do(func() error { return k.DropPacketsTo(addresses) }); err != nil {
+		if err := h.Do(func() error { return k.DropPacketsTo(addresses, nil) }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -64,7 +66,7 @@ func TestKernel_WakesADormantFilterTable(t *testing.T) {
 	t.Parallel()
 	h := lab.Start(t).Host(t, "d1", "192.0.2.11/24")
 	k := open(t, h, &link.MemoryLedger{})
-	drop := func() error { return k.DropPacketsTo([]netip.Addr{netip.MustParseAddr("192.0.2.100")}) }
+	drop := func() error { return k.DropPacketsTo([]netip.Addr{netip.MustParseAddr("192.0.2.100")}, nil) }
 	suspend := func() error {
 		_, err := h.Output(t.Context(), "nft", "add table inet lvs-agent { flags dormant; }")
 		return err
@@ -111,7 +113,7 @@ func TestKernel_FilterFollowsThousandsOfServices(t *testing.T) {
 		return output
 	}
 
-	strict := rules(func() error { return k.DropPacketsTo(vips) })
+	strict := rules(func() error { return k.DropPacketsTo(vips, nil) })
 	admitting := rules(func() error { return k.AdmitServices(d) })
 	for _, want := range []string{
 		"ip daddr 192.0.2.100 tcp dport 2999", "ip6 daddr 2001:db8::100 udp dport 30000-31000", "mark 0x00000007",
@@ -125,10 +127,56 @@ func TestKernel_FilterFollowsThousandsOfServices(t *testing.T) {
 		t.Error("a service on another address has a rule")
 	}
 
-	if rules(func() error { return k.DropPacketsTo(vips) }) != admitting {
+	if rules(func() error { return k.DropPacketsTo(vips, nil) }) != admitting {
 		t.Error("an intact table was replaced")
 	}
 	if strings.Contains(rules(func() error { return k.AdmitServices(spec.Desired{}) }), "dport") {
 		t.Error("deleted services are still admitted")
+	}
+}
+
+func TestKernel_ClosesOnlySSHOnTheVIPs(t *testing.T) {
+	t.Parallel()
+	n := lab.Start(t)
+	client := n.Host(t, "client", "192.0.2.1/24", "2001:db8::1/64")
+	h := n.Host(t, "d1", "192.0.2.11/24", "192.0.2.100/24", "2001:db8::11/64", "2001:db8::100/64")
+	k := open(t, h, &link.MemoryLedger{})
+
+	for _, port := range []string{":22", ":23"} {
+		l, err := h.Listen(t.Context(), "tcp", port)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = l.Close() })
+	}
+	connects := func(from *lab.Host, to string, timeout time.Duration) bool {
+		return from.Do(func() error {
+			conn, err := (&net.Dialer{Timeout: timeout}).DialContext(t.Context(), "tcp", to)
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		}) == nil
+	}
+
+	vips := []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100")}
+	if err := h.Do(func() error { return k.DropPacketsTo(nil, vips) }); err != nil || k.CannotFilter() {
+		t.Fatalf("%v, CannotFilter is %t", err, k.CannotFilter())
+	}
+
+	for _, to := range []string{"192.0.2.11:22", "[2001:db8::11]:22", "192.0.2.100:23", "[2001:db8::100]:23"} {
+		if !connects(client, to, lab.Patience) {
+			t.Errorf("%s is closed", to)
+		}
+	}
+	for _, to := range []string{"192.0.2.100:22", "[2001:db8::100]:22"} {
+		if connects(client, to, 500*time.Millisecond) || !connects(h, to, lab.Patience) {
+			t.Errorf("%s should be open only to the director itself", to)
+		}
+	}
+
+	listing, err := h.Output(t.Context(), "nft", "list", "table", "inet", "lvs-agent")
+	if err != nil || !strings.Contains(listing, "tcp flags") {
+		t.Errorf("the rule does not spare open connections: %v\n%s", err, listing)
 	}
 }
