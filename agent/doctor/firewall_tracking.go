@@ -12,7 +12,7 @@ func firewallTracking() Cause {
 	return Cause{
 		Name:    "firewall_tracking",
 		Symptom: "The service's port is open, but connections hang or never close: a stateful firewall drops their later packets",
-		Remedy:  "Run the printed commands. For `nat` behind firewalld or ufw, set `sysctls = { conntrack = true }` in `lvs_ipvs_settings`",
+		Remedy:  "Run the printed commands. If `conntrack` is not derived for `nat` behind firewalld or ufw, set `sysctls = { conntrack = true }` in `lvs_ipvs_settings`",
 		find:    inFirewall(func(s *survey) spec.Warnings { return s.misjudged().warnings() }),
 	}
 }

@@ -145,7 +145,7 @@ func common(instances map[string]spec.VRRPInstance) map[string]spec.VRRPInstance
 		c.AdvertisementInterval = v.AdvertisementInterval
 		c.VirtualAddresses = v.VirtualAddresses
 		c.VirtualMAC = v.VirtualMAC
-		c.AcceptMode = v.AcceptMode
+		c.AcceptMode = new(v.Accepts())
 		c.SyncGroup = v.SyncGroup
 		all[name] = c
 	}

@@ -25,7 +25,7 @@ func TestExposedPortsOfABalancedVIP(t *testing.T) {
 		"defaults":        {func(*spec.VRRPInstance) {}, ": 22, 9100", "accept_mode = false"},
 		"a local service": {func(v *spec.VRRPInstance) { v.ServicePorts = []string{"9100"} }, ": 22", "firewall"},
 		"version 2":       {func(v *spec.VRRPInstance) { v.Version = spec.VRRPv2 }, ": 22, 9100", "firewall"},
-		"closed":          {change: func(v *spec.VRRPInstance) { v.AcceptMode = false }},
+		"closed":          {change: func(v *spec.VRRPInstance) { v.AcceptMode = new(false) }},
 		"not balanced":    {change: func(v *spec.VRRPInstance) { v.VirtualAddresses[0] = netip.MustParsePrefix("192.0.2.101/24") }},
 	} {
 		instance := spec.DefaultVRRPInstance()

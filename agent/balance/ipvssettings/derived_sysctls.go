@@ -111,7 +111,9 @@ func (r *Reconciler) deriveSysctls(ctx context.Context, survey recommended.Surve
 }
 
 // isOfInterface reports whether a field is the kernel's name of an interface's sysctl.
-func (f field) isOfInterface() bool { return strings.HasPrefix(string(f), "net.ipv4.conf.") }
+func (f field) isOfInterface() bool {
+	return strings.HasPrefix(string(f), "net.ipv4.conf.") || strings.HasPrefix(string(f), "net.ipv6.conf.")
+}
 
 // convergeInterfaces sets the sysctls of interfaces, restores those that are no longer needed, and returns the account of them.
 func (r *Reconciler) convergeInterfaces(needed needs, o originals) (explained []spec.DerivedSysctl) {
@@ -133,7 +135,8 @@ func (r *Reconciler) convergeInterfaces(needed needs, o originals) (explained []
 	// Forwarding on a bypassed interface only lets clients reach the servers directly.
 	isObsolete := map[field]bool{}
 	for _, iface := range needed.bypassed {
-		isObsolete[field(recommended.InterfaceSysctl(iface, recommended.Forwarding))] = true
+		isObsolete[field(recommended.ForwardingSysctl(spec.IPv4, iface))] = true
+		isObsolete[field(recommended.ForwardingSysctl(spec.IPv6, iface))] = true
 	}
 
 	for f, original := range o {

@@ -33,6 +33,8 @@ type needs struct {
 	followers Followers
 	anycast   bool
 	sourceNAT bool
+	// firewall means that the host's firewall needs conntrack for nat servers, or did while they existed.
+	firewall bool
 	// derivedSync asks for the daemons on the loopback interface, and syncTuning for their sysctls.
 	derivedSync, syncTuning bool
 	// survey and interfaces are for the derived sysctls. translates and bypassed are the results of Config.Translates.
@@ -54,8 +56,8 @@ func implied(v *spec.IPVSSettings, needed needs, actual numbers) numbers {
 		n[sysctlScheduleICMP] = 1
 	}
 
-	// Source NAT works on conntrack entries, which IPVS otherwise discards.
-	if needed.sourceNAT {
+	// Source NAT and a stateful firewall work on conntrack entries, which IPVS otherwise discards.
+	if needed.sourceNAT || needed.firewall {
 		n[sysctlConntrack] = 1
 	}
 

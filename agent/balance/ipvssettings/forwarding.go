@@ -3,7 +3,6 @@ package ipvssettings
 import (
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/sysctl"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -33,30 +32,33 @@ func (r *Reconciler) Forwards(family spec.Family) bool {
 }
 
 // ForwardsFrom reports whether the host forwards the packets of an address family that arrive on one of these interfaces. With IPv4,
-// the setting of the interface decides. Without any interface, the host's does.
+// the setting of the interface decides, and without any interface the host's does. With IPv6, either is enough.
 func (r *Reconciler) ForwardsFrom(family spec.Family, interfaces []string) bool {
 	isKnown := false
-	if family == spec.IPv4 {
-		for _, name := range interfaces {
-			value, err := r.Machine.Sysctl(sysctl.IPv4Conf(name, "forwarding").String())
-			if err == nil && value != 0 {
-				return true
-			}
-			isKnown = isKnown || err == nil // an interface may be gone
+	for _, name := range interfaces {
+		value, err := r.Machine.Sysctl(recommended.ForwardingSysctl(family, name))
+		if err == nil && value != 0 {
+			return true
 		}
+		isKnown = isKnown || err == nil // an interface may be gone
 	}
-	return !isKnown && r.Forwards(family)
+
+	hostDecides := family == spec.IPv6 || !isKnown
+	return hostDecides && r.Forwards(family)
 }
+
+// HasForceForwarding reports whether the kernel can forward the IPv6 packets of single interfaces, as it can since Linux 6.17.
+func (r *Reconciler) HasForceForwarding() bool { return r.hasForceForwarding() }
 
 // OnlyAgentForwardsFrom reports whether these interfaces forward only because the agent has derived that.
 func (r *Reconciler) OnlyAgentForwardsFrom(family spec.Family, interfaces []string) bool {
-	if family != spec.IPv4 || r.Forwards(family) {
+	if r.Forwards(family) {
 		return false
 	}
 
 	own, _, _ := readOriginals(r.Ledger, r.Identity) // a pass reports the error
 	byHost := slices.DeleteFunc(slices.Clone(interfaces), func(name string) bool {
-		_, hasChanged := own[field(recommended.InterfaceSysctl(name, recommended.Forwarding))]
+		_, hasChanged := own[field(recommended.ForwardingSysctl(family, name))]
 		return hasChanged
 	})
 	return !r.ForwardsFrom(family, byHost)

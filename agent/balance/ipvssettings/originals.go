@@ -10,7 +10,7 @@ type Original struct {
 	// Machine identifies the boot and the network namespace. See Config.Identity.
 	Machine string `json:"machine"`
 	// Field is the setting's name: timeouts.tcp (in seconds), sysctls.conntrack, net.ipv4.conf.eth1.forwarding,
-	// connection_sync or source_nat. The last two have no value.
+	// connection_sync or source_nat. The last two are no settings: see fieldSync and fieldImplicit.
 	Field string `json:"field"`
 	Value int    `json:"value"`
 }
@@ -133,7 +133,7 @@ func (o originals) forgetRestored(l Ledger, otherBoots []Original, actual settin
 			restored = actual.daemons == daemons{}
 		}
 
-		if restored && !wanted && f != fieldSourceNAT && !f.isOfInterface() {
+		if restored && !wanted && f != fieldImplicit && !f.isOfInterface() {
 			entries = append(entries, e)
 		}
 	}
@@ -151,7 +151,7 @@ func (o originals) forgetRestored(l Ledger, otherBoots []Original, actual settin
 func (o originals) numbers() numbers {
 	n := numbers{}
 	for f, e := range o {
-		if f != fieldSync && f != fieldSourceNAT && !f.isOfInterface() {
+		if f != fieldSync && f != fieldImplicit && !f.isOfInterface() {
 			n[f] = e.Value
 		}
 	}

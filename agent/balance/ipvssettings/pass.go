@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
@@ -100,6 +101,8 @@ func (r *Reconciler) converge(
 
 	// Compute the desired state.
 	configured := requested(v)
+	conntrack := r.deriveConntrack(needed, configured, actual.numbers, originals, otherBoots)
+	needed.firewall = conntrack != nil && conntrack[0].LeftOut == ""
 	maps.Copy(configured, implied(v, needed, actual.numbers))
 	restorable := r.restorable(ctx, originals, actual.numbers, configured)
 	derived, explained := r.deriveSysctls(ctx, needed.survey, configured, restorable, actual.numbers)
@@ -148,7 +151,7 @@ func (r *Reconciler) converge(
 	}
 
 	// A write of ip_forward overwrites the interfaces' settings, so these come last.
-	r.setDerivedSysctls(append(explained, r.convergeInterfaces(needed, originals)...), derived, originals)
+	r.setDerivedSysctls(slices.Concat(conntrack, explained, r.convergeInterfaces(needed, originals)), derived, originals)
 
 	// Report the result, and drop the records of restored settings.
 	r.watch.Passed(always, differences(actual, desired), always)

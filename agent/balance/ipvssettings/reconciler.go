@@ -56,6 +56,11 @@ type Config struct {
 	Survey           func() recommended.Survey
 	InterfaceSysctls func() []spec.DerivedSysctl
 	Translates       func() (hasServers bool, bypassed []string)
+	// FirewallNeeds reports whether the host's firewall passes the responses of nat servers only with conntrack, and why conntrack
+	// must stay off nevertheless, or "".
+	FirewallNeeds func() (conntrack bool, obstacle string)
+	// ConntrackChanged is called when ImplicitConntrack has a new result, and must not block.
+	ConntrackChanged func()
 	// MayShareIPVS is a SharesIPVS that does not block, and is true in doubt.
 	MayShareIPVS func() bool
 	// HasKubeProxy reports whether kube-proxy runs in IPVS mode.
@@ -92,6 +97,8 @@ func Standalone(kernel IPVS, machine Machine, roles Roles, ledger Ledger, log *s
 		Survey:           func() recommended.Survey { return recommended.Survey{} },
 		InterfaceSysctls: func() []spec.DerivedSysctl { return nil },
 		Translates:       func() (bool, []string) { return false, nil },
+		FirewallNeeds:    func() (bool, string) { return false, "" },
+		ConntrackChanged: func() {},
 		MayShareIPVS:     func() bool { return false },
 		HasKubeProxy:     func() bool { return false },
 		Passed:           func() {},
@@ -106,6 +113,8 @@ type Reconciler struct {
 	wake chan struct{}
 	// undos counts the rollbacks in progress.
 	undos atomic.Int32
+	// hasForceForwarding asks the kernel once.
+	hasForceForwarding func() bool
 
 	// pass is held during a pass. It guards the fields below.
 	pass longlock.Mutex
@@ -152,6 +161,10 @@ func New(c Config) *Reconciler {
 	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
 
 	r := &Reconciler{Config: c, wake: make(chan struct{}, 1), previous: numbers{}}
+	r.hasForceForwarding = sync.OnceValue(func() bool {
+		_, err := r.Machine.Sysctl(recommended.ForwardingSysctl(spec.IPv6, "all"))
+		return err == nil
+	})
 	r.watch = drift.Watch{
 		Counters: &r.counters, Log: c.Log, Publish: c.Publish, Message: "drift detected in an IPVS setting",
 	}

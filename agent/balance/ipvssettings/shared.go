@@ -12,9 +12,6 @@ import (
 
 var shared = []field{sysctlIPForward, sysctlIPv6Forward, sysctlConntrack}
 
-// fieldSourceNAT is the field of a ledger entry which records that source NAT has turned conntrack on.
-const fieldSourceNAT field = "source_nat"
-
 // acceptRedirects is overwritten by the kernel whenever ip_forward changes (inet_forward_change).
 const acceptRedirects = "net.ipv4.conf.all.accept_redirects"
 
@@ -23,13 +20,6 @@ const acceptRedirects = "net.ipv4.conf.all.accept_redirects"
 func (r *Reconciler) Undoing() (done func()) {
 	r.undos.Add(1)
 	return func() { r.undos.Add(-1) }
-}
-
-// ImplicitConntrack reports whether conntrack is on because of source NAT, which may have been removed since.
-func (r *Reconciler) ImplicitConntrack() bool {
-	own, _, _ := readOriginals(r.Ledger, r.Identity) // a pass reports the error
-	_, recorded := own[fieldSourceNAT]
-	return recorded
 }
 
 // restorable returns the values to which the settings return when they are no longer configured. The caller holds pass.
@@ -48,36 +38,12 @@ func (r *Reconciler) restorable(ctx context.Context, o originals, actual, config
 			delete(r.previous, f)
 			if r.undos.Load() > 0 {
 				n[f] = previous
-			} else if r.onlySourceNATNeeded(ctx, o, f) {
+			} else if r.wasOnlyImplicit(ctx, o, f) {
 				n[f] = 0
 			}
 		}
 	}
 	return n
-}
-
-// onlySourceNATNeeded reports whether a sysctl is conntrack, and only served source NAT. It affects the agent's other services
-// too, and no plan warns of it, so it stays on only if another program has IPVS services that may rely on it.
-func (r *Reconciler) onlySourceNATNeeded(ctx context.Context, o originals, f field) bool {
-	_, isImplicit := o[fieldSourceNAT]
-	return f == sysctlConntrack && isImplicit && !r.SharesIPVS(ctx)
-}
-
-// trackImplicitConntrack keeps the ledger's entry for ImplicitConntrack, from the pass that turns conntrack on for source NAT until
-// it is off or configured explicitly.
-func (r *Reconciler) trackImplicitConntrack(o originals, needed needs, actual, requested numbers) error {
-	original, hasChanged := o[sysctlConntrack]
-	_, isExplicit := requested[sysctlConntrack]
-	isOurs := hasChanged && original.Value == 0 && actual[sysctlConntrack] != 0 && !isExplicit
-
-	entry := Original{Machine: r.Identity, Field: string(fieldSourceNAT)}
-	switch _, isRecorded := o[fieldSourceNAT]; {
-	case isRecorded && !isOurs:
-		return r.Ledger.Forget(entry)
-	case !isRecorded && isOurs && needed.sourceNAT:
-		return r.Ledger.Record(entry)
-	}
-	return nil
 }
 
 // setSysctl writes a sysctl, and nothing else that the host's operator has chosen.

@@ -40,7 +40,7 @@ type Config struct {
 	Namespace int
 	// Tracking reports whether the host may have a stateful firewall. Without one, direct services need no rules.
 	Tracking func() bool
-	// ImplicitConntrack reports whether conntrack is still on for source NAT. Direct services need their rules for that long.
+	// ImplicitConntrack reports whether conntrack is on for source NAT or a firewall. Direct services need their rules for that long.
 	ImplicitConntrack func() bool
 	// Publish gets the events of drift, and must not block.
 	Publish        func(...spec.Event)
@@ -94,6 +94,8 @@ type Reconciler struct {
 type report struct {
 	problems map[string]string
 	drift    []spec.Drift
+	// unsupported has the families whose optional rules are missing.
+	unsupported map[spec.Family]bool
 }
 
 // New returns a Reconciler that does nothing before Set.
@@ -223,9 +225,10 @@ func (r *Reconciler) pass(step func(*table, layout)) (failed bool) {
 	}
 	r.setMonitor(len(r.filters.byID) > 0 || slices.ContainsFunc(layouts, func(l layout) bool { return len(l.lists) > 0 }))
 
-	now := &report{problems: map[string]string{}}
+	now := &report{problems: map[string]string{}, unsupported: map[spec.Family]bool{}}
 	for i, t := range r.tables {
 		step(t, layouts[i])
+		now.unsupported[t.family.name] = t.unsupported
 
 		problem := "another program has changed the nftables rules for "
 		cause := ""
@@ -282,6 +285,9 @@ func (r *Reconciler) setMonitor(needed bool) {
 	}
 }
 
+// Trigger has the tables compared. It does not block.
+func (r *Reconciler) Trigger() { r.trigger() }
+
 func (r *Reconciler) trigger() {
 	goroutine.Wake(r.wake)
 }
@@ -332,9 +338,12 @@ func (r *Reconciler) checkMarks(v spec.VirtualServer) spec.FieldErrors {
 // Translates reports whether a service has source NAT.
 func (r *Reconciler) Translates() bool { return r.translates.Load() }
 
-// OwnsConntrack reports whether source NAT, present or past, makes IPVS keep conntrack entries. The tables then protect direct
+// OwnsConntrack reports whether the agent has made IPVS keep conntrack entries without being asked. The tables then protect direct
 // services from that.
 func (r *Reconciler) OwnsConntrack() bool { return r.ownsConntrack.Load() }
+
+// Unsupported reports whether the kernel has rejected the rules for the direct services of an address family.
+func (r *Reconciler) Unsupported(family spec.Family) bool { return r.report.Load().unsupported[family] }
 
 // Problem explains why a service lacks rules that it cannot work without, or returns "".
 func (r *Reconciler) Problem(service string) string {

@@ -30,7 +30,7 @@ type origin struct {
 	source netip.Addr
 }
 
-// readPorts returns the source port of each record, which is 0 without source NAT. The result is valid until the next call.
+// readPorts returns the source port of each record, which is 0 without a conntrack entry. The result is valid until the next call.
 func (x *exporter) readPorts(ctx context.Context, records []record) ([]uint16, error) {
 	sources := x.Sources()
 	x.entries, x.origins = slices.Grow(x.entries[:0], len(records)), slices.Grow(x.origins[:0], len(records))
@@ -101,7 +101,7 @@ func (x *exporter) flush() {
 	}
 }
 
-// sourcePorts returns the source port of each record of a chunk, or nil if none has source NAT.
+// sourcePorts returns the source port of each record of a chunk, or nil if none has a conntrack entry.
 func (s *session) sourcePorts(ctx context.Context, records []byte) ([]uint16, error) {
 	if s.Sources() == nil || len(records) == 0 {
 		return nil, nil

@@ -14,7 +14,7 @@ import (
 // expiryDelay is how long the kernel may take to end a replaced connection, which deletes its conntrack entry.
 const expiryDelay = 50 * time.Millisecond
 
-// Refetch copies the connections of all peers again. Call it when a service has gained source NAT.
+// Refetch copies the connections of all peers again. Call it when a service has gained source NAT, or conntrack has been turned on.
 func (l *Learner) Refetch() {
 	s := l.currentSession()
 	if s != nil {
@@ -32,7 +32,7 @@ func (s *session) refetch() {
 	}
 }
 
-// untranslated returns the known connections of a chunk that have source NAT on the peer, and no conntrack entry here.
+// untranslated returns the known connections of a chunk that have a conntrack entry on the peer, and none here.
 func (s *session) untranslated(ctx context.Context, c control) (records []record) {
 	if len(c.sourcePorts) == 0 {
 		return nil

@@ -57,19 +57,29 @@ func ServersOf(d spec.Desired) Servers {
 
 var protocolNames = [256]spec.Protocol{unix.IPPROTO_TCP: spec.TCP, unix.IPPROTO_UDP: spec.UDP, unix.IPPROTO_SCTP: spec.SCTP}
 
-// Sources looks up the source NAT address of a service, which is invalid if it has none.
-type Sources func(protocol byte, virtual netip.AddrPort) netip.Addr
+// Sources looks up the source address that a nat server sees. It is invalid if the connection has no conntrack entry.
+type Sources func(protocol byte, client, virtual netip.AddrPort) netip.Addr
 
-// SourcesOf returns the lookup for a configuration.
-func SourcesOf(d spec.Desired) Sources {
-	index := d.IndexServices()
+// SourcesOf returns the lookup for a configuration, or nil if it would find nothing. tracksAll means that net.ipv4.vs.conntrack is on.
+func SourcesOf(d spec.Desired, tracksAll bool) Sources {
+	hasNAT := false
 	sources := map[string]netip.Addr{}
 	for name, v := range d.VirtualServers {
 		sources[name] = v.SourceAddress()
+		hasNAT = hasNAT || v.SourceNAT != nil || len(recommended.NATServers(d, name)) > 0
+	}
+	if !hasNAT {
+		return nil
 	}
 
-	return func(protocol byte, virtual netip.AddrPort) netip.Addr {
+	index := d.IndexServices()
+	return func(protocol byte, client, virtual netip.AddrPort) netip.Addr {
 		name, _ := index.Find(protocolNames[protocol], virtual)
+
+		// An SCTP entry needs its verification tags, which no record has.
+		if keepsClient := !sources[name].IsValid(); keepsClient && tracksAll && protocol != unix.IPPROTO_SCTP {
+			return client.Addr()
+		}
 		return sources[name]
 	}
 }

@@ -16,6 +16,9 @@ import (
 // A sync record lacks the source port that source NAT has chosen. So for each record that this host sends, the agent reads
 // the port from conntrack and sends it too, and the other agents create the same conntrack entry. The entries share the
 // timeouts of the records, and IPVS deletes them with its connections.
+//
+// A nat connection without source NAT is copied too while conntrack is on. A stateful firewall on the successor would otherwise drop
+// what its server sends.
 
 // Conntrack is the kernel's conntrack table.
 type Conntrack interface {
@@ -33,14 +36,14 @@ type translations struct {
 	failed  time.Time
 }
 
-// entryOf returns the conntrack entry of a record, with source port 0. ok is false unless its service has source NAT.
+// entryOf returns the conntrack entry of a record, with source port 0. ok is false if it has none.
 func entryOf(r record, sources Sources) (_ conntrack.Entry, ok bool) {
 	if sources == nil || !r.mayBeTranslated() {
 		return conntrack.Entry{}, false
 	}
 
 	client, virtual, server := r.endpoints()
-	source := sources(r.protocol(), virtual)
+	source := sources(r.protocol(), client, virtual)
 	return conntrack.Entry{
 		Protocol: r.protocol(),
 		Client:   client,

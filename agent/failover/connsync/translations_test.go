@@ -16,7 +16,7 @@ import (
 
 var testSource = netip.MustParseAddr("192.0.2.99")
 
-func translating(byte, netip.AddrPort) netip.Addr { return testSource }
+func translating(byte, netip.AddrPort, netip.AddrPort) netip.Addr { return testSource }
 
 // fakeConntrack has the source of each client.
 type fakeConntrack struct {

@@ -27,7 +27,7 @@ const (
 // ErrTimeout means that a request took too long, and may have been carried out in part.
 var ErrTimeout = nlbatch.ErrTimeout
 
-// Entry is a connection from a client to a VIP that IPVS forwards to a server, with another source.
+// Entry is a connection from a client to a VIP that IPVS forwards to a nat server. Without source NAT, Source is Client.
 type Entry struct {
 	Protocol                        byte
 	Client, Virtual, Server, Source netip.AddrPort
@@ -85,7 +85,7 @@ func (t *Table) send(ctx context.Context, r *nlbatch.Request) ([]error, error) {
 	return t.conn.BatchInto(ctx, r, t.results[:])
 }
 
-// Export sets the Source of each entry that the kernel has with that server, and clears that of the others. It also
+// Export sets the Source of each entry that the kernel has with that server and source address, and clears that of the others. It also
 // turns off their TCP window checks: while another director forwards a connection, the window here goes stale.
 func (t *Table) Export(ctx context.Context, entries []Entry) error {
 	return t.inBatches(entries, func(batch []Entry) error {
@@ -97,8 +97,7 @@ func (t *Table) Export(ctx context.Context, entries []Entry) error {
 		r := t.conn.NewRequest()
 		for i, e := range batch {
 			actual := found[i]
-			translated := actual.reply.from == e.Server && actual.reply.to != e.Client
-			if !translated {
+			if matches := actual.reply.from == e.Server && actual.reply.to.Addr() == e.Source.Addr(); !matches {
 				batch[i].Source = netip.AddrPort{}
 				continue
 			}

@@ -114,6 +114,9 @@ func (e *Entry) appendState(b []byte) []byte {
 // from the one without source NAT.
 func (e *Entry) appendTranslation(b []byte) []byte {
 	b = tuple{e.Protocol, e.Server, e.Client}.appendTo(b, nl.CTA_TUPLE_REPLY)
+	if e.Source == e.Client {
+		return b // that also works without the NAT modules
+	}
 
 	// A range without a maximum has one value.
 	b, nat := beginNested(b, attrSourceNAT)

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"log/slog"
 	"os"
+	"reflect"
 	"sync"
 	"time"
 
@@ -31,6 +32,8 @@ const (
 type Cache struct {
 	Run Runner
 	Log *slog.Logger
+	// Changed is called when the rules differ from the previous ones, unless it is nil. It must not block.
+	Changed func()
 	// read and generation replace the kernel in tests.
 	read       func(context.Context, Runner, Depth) (*Host, error)
 	generation func(last generation) generation
@@ -89,6 +92,10 @@ func (c *Cache) refresh(done func()) {
 
 	if failure != "" && failure != c.failure {
 		c.Log.Warn("cannot read the host firewall, so status does not report the traffic that it drops", "error", failure)
+	}
+
+	if isNews := !reflect.DeepEqual(rules, c.rules); isNews && c.Changed != nil {
+		defer c.Changed()
 	}
 
 	c.mu.Lock()

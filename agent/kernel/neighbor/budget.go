@@ -65,6 +65,11 @@ func NewBudget(portOf func(iface string) string) *Budget {
 	return &Budget{portOf: portOf, ports: map[string]*port{}}
 }
 
+// SharesPort reports whether two interfaces are on one physical port.
+func (b *Budget) SharesPort(iface, other string) bool {
+	return iface == other || b != nil && b.portOf(iface) == b.portOf(other)
+}
+
 // Load is what an interface has in IPv4.
 type Load struct{ VIPs, Routers int }
 

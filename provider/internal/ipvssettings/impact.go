@@ -74,7 +74,8 @@ func affectedServices(c impact.Change[spec.IPVSSettings], director string) (serv
 		service := s.VirtualServers[name]
 		family := service.Spec.AddressFamily()
 		losesForwarding := forwards(before, family) && !forwards(after, family)
-		derives := recommended.DerivesForwarding(spec.Desired{IPVSSettings: &after}, new(plannedService(c, director, name)))
+		const hasForceForwarding = false // a snapshot does not show it
+		derives := recommended.DerivesForwarding(spec.Desired{IPVSSettings: &after}, new(plannedService(c, director, name)), hasForceForwarding)
 		if losesForwarding && usesNAT(service) && !derives {
 			stopped = append(stopped, name)
 		}

@@ -86,3 +86,19 @@ func TestCopying_DoesNotAllocateForEachBatch(t *testing.T) {
 		t.Errorf("%v allocations for %d batches", allocations, batches)
 	}
 }
+
+func TestImport_CreatesEntriesWithoutSourceNAT(t *testing.T) {
+	table := newTable(t)
+
+	for _, prefix := range []string{"192.0.2.", "2001:db8::"} {
+		plain := connection(prefix, 1, 1)
+		plain.Source = plain.Client
+		must(t, table.Import(t.Context(), []conntrack.Entry{plain}))
+
+		got := []conntrack.Entry{plain, connection(prefix, 1, 1)}
+		must(t, table.Export(t.Context(), got))
+		if got[0] != plain || got[1].Source.IsValid() {
+			t.Errorf("the kernel has %v, want only %v", got, plain)
+		}
+	}
+}

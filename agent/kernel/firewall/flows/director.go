@@ -37,7 +37,7 @@ type Director struct {
 	// Partners has the other directors' API endpoints, and Listen is the address of this director's API.
 	Partners spec.Partners
 	Listen   string
-	// Tracks means that net.ipv4.vs.conntrack is on, and Translates that source NAT has turned it on.
+	// Tracks means that net.ipv4.vs.conntrack is on, and Translates that the agent has turned it on without being asked.
 	Tracks, Translates bool
 
 	// carried caches the entrances of the VRRP instances' addresses.

@@ -51,6 +51,24 @@ func (w *Watch) Check(d Director, s Service) (drop Drop) {
 	return drop
 }
 
+// NeedsConntrack reports whether the responses of a service's nat servers pass only if net.ipv4.vs.conntrack is on. Whether its port
+// is open does not matter, because that may come later.
+func (w *Watch) NeedsConntrack(d Director, s Service) (needs bool) {
+	d.Tracks = false
+	w.evaluate(d, func() {
+		for _, f := range w.director.serviceFlows(s) {
+			for _, later := range f.Later {
+				tracked := later.Packet
+				tracked.State = firewall.Established
+
+				isResponse := later.Packet.Path == firewall.Forward
+				needs = needs || isResponse && w.dropper(later.Packet) != "" && w.dropper(tracked) == ""
+			}
+		}
+	})
+	return needs
+}
+
 // prepare discards the cached routes, results and entrances that are out of date. The caller holds mu.
 func (w *Watch) prepare(rules *firewall.Host, d Director) error {
 	if time.Now().After(w.expires) {

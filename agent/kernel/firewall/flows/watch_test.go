@@ -78,3 +78,27 @@ func TestSCTPResponsesAreAFlowButNoVerdict(t *testing.T) {
 		t.Errorf("the verdict is %+v", got)
 	}
 }
+
+func TestConntrackIsNeededOnlyWhereItHelps(t *testing.T) {
+	t.Parallel()
+	const stateful = "-A FORWARD -m conntrack --ctstate ESTABLISHED -j ACCEPT\n-A FORWARD -j DROP\n"
+	service := Service{
+		Spec:    spec.VirtualServer{Address: netip.MustParseAddr("192.0.2.100"), Port: 80, Protocol: spec.TCP, ForwardingMethod: spec.NAT},
+		Servers: map[netip.AddrPort]spec.RealServer{netip.MustParseAddrPort("192.0.2.21:80"): {}},
+	}
+
+	for text, want := range map[string]bool{
+		stateful:                        true,
+		stateful + "-A INPUT -j DROP\n": true,
+		"-A FORWARD -j DROP\n":          false,
+		"-A FORWARD -s 192.0.2.21 -j ACCEPT\n" + stateful:   false,
+		"-A INPUT -m conntrack --ctstate INVALID -j DROP\n": false,
+	} {
+		rules := firewall.FromIptables("*filter\n:INPUT ACCEPT [0:0]\n:FORWARD ACCEPT [0:0]\n" + text)
+		w := Watch{Rules: func() *firewall.Host { return rules }, Host: func() (Director, error) { return Director{Routes: oneRouter{}}, nil }}
+
+		if got := w.NeedsConntrack(Director{Tracks: true}, service); got != want {
+			t.Errorf("%t for:\n%s", got, text)
+		}
+	}
+}
