@@ -145,6 +145,7 @@ type Balancer struct {
 	adoptions Ledger
 	retiring  retiring
 	orphans   orphans
+	vacated   vacatedServers
 	watch     drift.Watch
 	announced announced
 	// served is the last request that a pass has served, and failure is the error of that pass.
@@ -180,6 +181,7 @@ func New(c Config) *Balancer {
 	c.ResyncInterval = cmp.Or(c.ResyncInterval, drift.DefaultResyncInterval)
 
 	b := &Balancer{
+		vacated:  vacatedServers{},
 		kernel:   c.Kernel,
 		checks:   c.Checks,
 		weights:  c.Weights,

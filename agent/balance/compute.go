@@ -15,7 +15,7 @@ import (
 //   - A server that is not checked yet is absent.
 //   - The service's FailureAction determines what happens to an unhealthy server.
 //   - A server in maintenance or removal is quiesced. So is a paused one, and a full one while another server has room.
-//   - A server whose host is gone is absent for a moment.
+//   - A server whose host is gone is absent for a moment, and one whose flows were moved for the rest of its maintenance.
 //   - A backup server counts as unhealthy until the primary servers are below quorum.
 //   - A server that fails open counts as healthy.
 //   - A service without its quorum sends new connections only to its sorry server, if it has one.
@@ -74,7 +74,7 @@ func addServers(
 		case health == spec.HealthUnknown:
 		// The server may be dead, so it stays out until it passes a check.
 
-		case state.gone:
+		case state.gone, state.vacated:
 
 		case health == spec.Unhealthy && state.drainsByVeto(&v, server):
 			quiesce(table, v, address, destination)

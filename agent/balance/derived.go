@@ -51,7 +51,7 @@ func (e derivedEvidence) vetoes(
 		}
 	}
 
-	if remaining < max(1, v.Quorum.Weight+v.Quorum.Hysteresis) {
+	if remaining < v.Quorum.Needed(false) {
 		return nil
 	}
 	return failing

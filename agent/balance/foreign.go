@@ -50,11 +50,21 @@ func (s *observation) servicesWhere(keep func(ipvs.ServiceKey) bool) (services [
 func (b *Balancer) MayShareTable() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	return b.observed.version == "" || b.observed.isShared()
+}
 
-	for key := range b.observed.table {
-		if _, isLeftover := b.observed.leftovers[key]; b.observed.names[key] == "" && !isLeftover {
+// SharesTable is MayShareTable, but false in doubt.
+func (b *Balancer) SharesTable() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.observed.isShared()
+}
+
+func (s *observation) isShared() bool {
+	for key := range s.table {
+		if _, isLeftover := s.leftovers[key]; s.names[key] == "" && !isLeftover {
 			return true
 		}
 	}
-	return b.observed.version == ""
+	return false
 }

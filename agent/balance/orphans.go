@@ -53,7 +53,7 @@ func (b *Balancer) splitExpiringRemovals(ops []ipvs.Op, seen observation) (other
 		switch {
 		case op.Action != ipvs.DeleteDestination:
 			others = append(others, op)
-		case !isConfigured:
+		case !isConfigured, seen.states.servers[name][op.Server].vacated:
 			expiring = append(expiring, op)
 		case v.Recommended && v.Protocol == spec.UDP && !v.OnePacket:
 			ofFlows = append(ofFlows, op)

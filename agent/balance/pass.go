@@ -278,6 +278,7 @@ func (b *Balancer) decide(desired spec.Desired, last observation) observation {
 	states := last.states.next(desired, b.health, reading{table: last.table, stats: last.stats, at: now, derived: b.derived, flows: b.flows})
 	states.markFull(desired, b.full)
 	states.markVerdicts(desired, b.derived.verdicts, b.expiresConnections)
+	states.markVacated(desired, b.vacated)
 
 	table := Compute(desired, states)
 	b.places.fill(table)

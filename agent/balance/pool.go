@@ -233,10 +233,7 @@ func (c quorumCount) add(weight int, h spec.Health) quorumCount {
 // health returns the health of a service by its quorum. Between the two thresholds, and while it depends on pending checks,
 // the health is unchanged.
 func (c quorumCount) health(q spec.Quorum, before spec.Health) spec.Health {
-	needed := max(1, q.Weight+q.Hysteresis)
-	if before == spec.Healthy {
-		needed = max(1, q.Weight-q.Hysteresis)
-	}
+	needed := q.Needed(before == spec.Healthy)
 
 	switch {
 	case c.healthy >= needed:

@@ -54,6 +54,8 @@ type serverState struct {
 	pause pause
 	// gone is set while the server leaves the table, so that its clients are reset.
 	gone bool
+	// vacated is set while a drained server is out of the table, so that its UDP flows move.
+	vacated bool
 	// served is when an unhealthy server last got new connections. It is forgotten once other servers have served without it.
 	served time.Time
 	// spared is set if the narrow fail-open may keep the server.

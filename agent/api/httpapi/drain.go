@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -12,6 +13,11 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+type drainInput struct {
+	ServerPath
+	Cluster bool `query:"cluster" doc:"the request is meant for all directors, so one that misses it copies it from this one"`
+}
+
 // registerDrain adds the routes that begin and end the maintenance of a real server.
 func registerDrain(h huma.API, a *api) {
 	servers := realServerKind()
@@ -21,7 +27,7 @@ func registerDrain(h huma.API, a *api) {
 	huma.Register(h, huma.Operation{
 		OperationID: "drain-real-server", Method: http.MethodPost, Path: path, Tags: tags, DefaultStatus: http.StatusOK,
 		Summary: "Drain a real server: it gets no new connections until the drain ends, and its spec is unchanged",
-	}, func(ctx context.Context, in *ServerPath) (*objectOutput[spec.RealServer, spec.RealServerStatus], error) {
+	}, func(ctx context.Context, in *drainInput) (*objectOutput[spec.RealServer, spec.RealServerStatus], error) {
 		released, err := a.drainStaged(ctx, in.key())
 		if err != nil {
 			return nil, err
@@ -30,7 +36,7 @@ func registerDrain(h huma.API, a *api) {
 			return servers.output(a.director.StatusOf(ctx, servers.Kind, in.key()), http.StatusOK, in.key(), *released), nil
 		}
 
-		if err := a.setDrain(ctx, "drain", in.key(), beginDrain); err != nil {
+		if err := a.setDrain(ctx, "drain", in, beginDrain); err != nil {
 			return nil, err
 		}
 		return servers.get(ctx, a, in.key())
@@ -40,9 +46,42 @@ func registerDrain(h huma.API, a *api) {
 		OperationID: "end-drain-real-server", Method: http.MethodDelete, Path: path, Tags: tags,
 		DefaultStatus: http.StatusNoContent,
 		Summary:       "End the drain of a real server",
-	}, func(ctx context.Context, in *ServerPath) (*struct{}, error) {
-		return nil, a.setDrain(ctx, "end drain", in.key(), endDrain)
+	}, func(ctx context.Context, in *drainInput) (*struct{}, error) {
+		return nil, a.setDrain(ctx, "end drain", in, endDrain)
 	})
+
+	huma.Register(h, huma.Operation{
+		OperationID: "move-flows-of-real-server", Method: http.MethodPost, Path: servers.Route + "/move-flows", Tags: tags,
+		DefaultStatus: http.StatusNoContent,
+		Summary:       "Take a drained real server out of the IPVS table, so that its UDP flows move to the other servers",
+	}, func(ctx context.Context, in *ServerPath) (*struct{}, error) {
+		return nil, a.moveFlows(ctx, in.key())
+	})
+}
+
+// moveFlows stores nothing, but needs the same permission as a drain.
+func (a *api) moveFlows(ctx context.Context, key string) error {
+	parsed, _ := spec.ParseServerKey(key) // an invalid key finds no server
+	doing := fmt.Sprintf("move the flows of real server %q", key)
+
+	_, err := a.update(ctx, permitted(ctx, spec.KindDrain, key, func(d spec.Desired) ([]spec.Change, error) {
+		if _, exists := d.RealServers.Get(parsed); !exists {
+			return nil, noSuchObject(spec.KindRealServer, key)
+		}
+		return nil, nil
+	}))
+	if err != nil {
+		return a.errorBeforeStore(err, doing)
+	}
+
+	err = a.config.MoveFlows(ctx, parsed)
+	if stay, is := errors.AsType[spec.FlowsStayError](err); is {
+		return newProblem(http.StatusConflict, stay.Error(), nil)
+	}
+	if err == nil {
+		a.audit(ctx, "move flows", spec.KindRealServer, key, "", "")
+	}
+	return a.errorAfterStore(err, doing)
 }
 
 // drainDecision returns the drain that a real server should have, or nil for none. current is valid if isDraining is set.
@@ -87,14 +126,16 @@ func (a *api) drainStaged(ctx context.Context, key string) (released *spec.RealS
 }
 
 // setDrain stores and applies the drain that decide returns. what is the name of the change in the audit log.
-func (a *api) setDrain(ctx context.Context, what, key string, decide drainDecision) error {
+func (a *api) setDrain(ctx context.Context, what string, in *drainInput, decide drainDecision) error {
+	key := in.key()
+	parsed, _ := spec.ParseServerKey(key) // an invalid key finds no server
+
 	var before, after string
-	_, err := a.update(ctx, permitted(ctx, spec.KindDrain, key, func(d spec.Desired) ([]spec.Change, error) {
-		parsed, err := spec.ParseServerKey(key)
+	changes := permitted(ctx, spec.KindDrain, key, func(d spec.Desired) ([]spec.Change, error) {
 		current, isDraining := d.Drains.Get(parsed)
 		_, isConfigured := d.RealServers.Get(parsed)
 		isKnown := isConfigured || isDraining
-		if err != nil || !isKnown {
+		if !isKnown {
 			return nil, noSuchObject(spec.KindRealServer, key)
 		}
 
@@ -117,7 +158,12 @@ func (a *api) setDrain(ctx context.Context, what, key string, decide drainDecisi
 			after = spec.ETag(*next)
 		}
 		return []spec.Change{change}, nil
-	}))
+	})
+
+	err := a.config.DecideDrain(parsed, in.Cluster, func() error {
+		_, err := a.update(ctx, changes)
+		return err
+	})
 	if err != nil {
 		return a.errorBeforeStore(err, fmt.Sprintf("store the drain of real server %q", key))
 	}

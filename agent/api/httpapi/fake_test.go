@@ -58,6 +58,9 @@ func (f *fixture) config() Config {
 		Unfence:        func(string) []string { return nil },
 		Anycast:        noRouters{},
 
+		DecideDrain: func(_ spec.ServerKey, _ bool, request func() error) error { return request() },
+		MoveFlows:   func(context.Context, spec.ServerKey) error { return nil },
+
 		Admit:               func(context.Context, trial.Write) (trial.Admission, error) { return trial.Admission{}, nil },
 		Writes:              confirm.New(noTraffic{desired}),
 		Undoing:             func() func() { return func() {} },

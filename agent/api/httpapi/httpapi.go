@@ -122,6 +122,11 @@ type Config struct {
 	// Anycast controls the failover of anycast addresses.
 	Anycast Failovers
 
+	// DecideDrain runs a request that begins or ends the maintenance of a real server. With forAll, a partner that misses it copies it.
+	DecideDrain func(key spec.ServerKey, forAll bool, request func() error) error
+	// MoveFlows takes a drained real server out of the IPVS table. The error is a spec.FlowsStayError if its flows cannot move.
+	MoveFlows func(context.Context, spec.ServerKey) error
+
 	// Admit decides about each write before it is stored.
 	Admit func(context.Context, trial.Write) (trial.Admission, error)
 	// Writes confirms verified writes or rolls them back.

@@ -45,6 +45,7 @@ func TestOpenAPIHasEveryRoute(t *testing.T) {
 		"POST /v1/anycast-addresses/{name}/failover", "POST /v1/anycast-addresses/{name}/rename", "POST /v1/bgp-peers/{name}/rename",
 		"POST /v1/missed-changes", "POST /v1/plan-notes", "POST /v1/skipped-updates",
 		"POST /v1/undo", "POST /v1/virtual-servers/{name}/real-servers/{server}/drain",
+		"POST /v1/virtual-servers/{name}/real-servers/{server}/move-flows",
 		"POST /v1/virtual-servers/{name}/rename",
 		"POST /v1/vrrp-instances/{name}/failover", "POST /v1/vrrp-instances/{name}/rename", "POST /v1/vrrp-instances/{name}/unfence",
 		"PUT /v1/anycast-addresses/{name}", "PUT /v1/bgp-peers/{name}",

@@ -156,7 +156,7 @@ func TestReadScopeAllowsExactlyTheRealDryRuns(t *testing.T) {
 			if method = strings.ToUpper(method); method == "GET" || path == planNotesPath {
 				continue
 			}
-			acts := regexp.MustCompile(`/(drain|failover|missed-changes|partners|skipped-updates|stage|undo|unfence)$`).MatchString(route)
+			acts := regexp.MustCompile(`/(drain|failover|missed-changes|move-flows|partners|skipped-updates|stage|undo|unfence)$`).MatchString(route)
 			for query, rejected := range map[string]bool{"": true, "dry_run=false&dry_run=true": true, "dry_run=true": acts} {
 				if got := reader.call(t, method, path+"?to=www&"+query, "{}").StatusCode; (got == http.StatusForbidden) != rejected {
 					t.Errorf("%s %s?%s returned %d", method, path, query, got)

@@ -11,7 +11,8 @@ import (
 
 // serverRoutes matches the writes that a limited token may attempt. Their handlers check what would change.
 var serverRoutes = regexp.MustCompile(`^(PUT|DELETE) /v1/virtual-servers/[^/]+/real-servers(/[^/]+)?$` +
-	`|^(POST|DELETE) /v1/virtual-servers/[^/]+/real-servers/[^/]+/drain$|^POST /v1/(missed-changes|skipped-updates|undo)$`)
+	`|^(POST|DELETE) /v1/virtual-servers/[^/]+/real-servers/[^/]+/drain$|^POST /v1/virtual-servers/[^/]+/real-servers/[^/]+/move-flows$` +
+	`|^POST /v1/(missed-changes|skipped-updates|undo)$`)
 
 func isServerRoute(r *http.Request) bool {
 	return serverRoutes.MatchString(r.Method + " " + r.URL.EscapedPath())

@@ -31,7 +31,7 @@ func drainCommand() *cobra.Command {
 			"The server has weight 0 and receives no new connections until you undo the drain, even if the agent restarts.\n" +
 			"Established connections can finish. A drain does not appear as a change in Terraform plans.\n\n" +
 			"The other directors require a token in LVS_TOKEN. Without one, nothing is changed. An unreachable director fails\n" +
-			"the command, but the others are changed.",
+			"the command, but the others are changed, and it copies the change when it returns.",
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if d.Wait < 0 || d.MinRemaining < 0 {
@@ -41,7 +41,10 @@ func drainCommand() *cobra.Command {
 				return err
 			}
 
-			directors, err := to.openCluster(cmd, onlyHere)
+			everywhere, _ := cmd.Flags().GetBool("cluster")
+			d.Scope = client.DrainScope(everywhere && !onlyHere)
+
+			directors, err := to.openCluster(cmd, d.Scope)
 			if err != nil {
 				return err
 			}
@@ -53,8 +56,8 @@ func drainCommand() *cobra.Command {
 	to.flags(cmd)
 	cmd.Flags().BoolVar(&d.Undo, "undo", false, "return the server to service")
 	cmd.Flags().DurationVar(&d.Wait, "wait", 0,
-		"how long to wait for the connections to close, or with --undo for a new health check to pass")
-	cmd.Flags().IntVar(&d.MinRemaining, "min-remaining", 0, "change nothing unless each virtual server keeps this many other servers in service")
+		"how long to wait for the connections to close before UDP flows are moved, or with --undo for a new health check to pass")
+	cmd.Flags().IntVar(&d.MinRemaining, "min-remaining", 0, "change nothing unless each virtual server keeps this many other servers in service, and its quorum")
 	cmd.Flags().BoolVar(&onlyHere, "local", false, "change only this director; a failover sends clients to the server again")
 	cmd.Flags().Bool("cluster", true, "change all known directors")
 	cmd.MarkFlagsMutuallyExclusive("local", "cluster")
@@ -63,7 +66,7 @@ func drainCommand() *cobra.Command {
 }
 
 // openCluster connects to a director, and with the operator's credential to those that it knows.
-func (c *connection) openCluster(cmd *cobra.Command, onlyHere bool) ([]*client.Client, error) {
+func (c *connection) openCluster(cmd *cobra.Command, scope client.DrainScope) ([]*client.Client, error) {
 	isLocal := c.endpoint == ""
 	director, err := c.open()
 	if err != nil {
@@ -83,7 +86,7 @@ func (c *connection) openCluster(cmd *cobra.Command, onlyHere bool) ([]*client.C
 	}
 
 	directors := []*client.Client{director}
-	if everywhere, _ := cmd.Flags().GetBool("cluster"); onlyHere || !everywhere {
+	if scope != client.AllDirectors {
 		return directors, nil
 	}
 	if len(others) == 0 && len(own.VRRPInstances)+len(own.AnycastAddresses) > 0 {

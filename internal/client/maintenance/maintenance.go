@@ -31,14 +31,19 @@ func (s Server) status(ctx context.Context) (spec.RealServerStatus, error) {
 type TooFewError struct {
 	Server
 	Remaining int
+	// Weight is what would be left of the Needed weight, if it is the quorum that rejects the drain.
+	Weight, Needed int
 }
 
 func (e *TooFewError) Error() string {
+	if e.Needed > 0 {
+		return fmt.Sprintf("%s was not drained: a weight of %d would be left on %s, where the quorum needs %d", e.Key, e.Weight, e.Director, e.Needed)
+	}
 	return fmt.Sprintf("%s was not drained: only %s would accept connections on %s", e.Key, spec.Count(e.Remaining, "other server"), e.Director)
 }
 
-// CheckRemaining returns a TooFewError unless the virtual server keeps at least so many servers that take new connections. Those
-// in along are drained together with this one.
+// CheckRemaining returns a TooFewError unless the virtual server keeps at least so many servers that take new connections, and
+// its quorum. Those in along are drained together with this one.
 func (s Server) CheckRemaining(ctx context.Context, least int, along ...spec.ServerKey) error {
 	if least == 0 {
 		return nil
@@ -53,24 +58,47 @@ func (s Server) CheckRemaining(ctx context.Context, least int, along ...spec.Ser
 		return address == s.Key.Address || slices.Contains(along, spec.ServerKey{VirtualServer: s.Key.VirtualServer, Address: address})
 	}
 	if n := othersInService(group.Spec, group.Status, leaves); n < least {
-		return &TooFewError{s, n}
+		return &TooFewError{Server: s, Remaining: n}
+	}
+
+	service, err := s.Client.VirtualServers().Get(ctx, s.Key.VirtualServer)
+	if err != nil {
+		return err
+	}
+
+	needed := service.Spec.Quorum.Needed(service.Status.State == spec.ServiceUp)
+	if weight := othersWeight(group.Spec, group.Status, leaves); weight < needed {
+		return &TooFewError{Server: s, Weight: weight, Needed: needed}
 	}
 	return nil
+}
+
+// othersWeight returns what the servers that stay add to the quorum. Backup servers count, because they step in below it.
+func othersWeight(group spec.RealServerGroup, status spec.RealServerGroupStatus, leaves func(netip.AddrPort) bool) (total int) {
+	for address, server := range status.RealServers {
+		parsed, _ := netip.ParseAddrPort(address) // the agent has formatted it
+		if !leaves(parsed) && server.Healthy && server.Drain == nil {
+			total += configuredWeight(group, address, server)
+		}
+	}
+	return total
+}
+
+func configuredWeight(group spec.RealServerGroup, address string, server spec.RealServerStatus) int {
+	// Discovered servers are not in the group's spec, so only their weight in the kernel is known.
+	if group.Discovery != nil {
+		return server.Weight
+	}
+	return group.Servers[address].Weight
 }
 
 // othersInService counts the servers of a group that take new connections, other than those that are leaving.
 func othersInService(group spec.RealServerGroup, status spec.RealServerGroupStatus, leaves func(netip.AddrPort) bool) (n int) {
 	for address, server := range status.RealServers {
-		weight := group.Servers[address].Weight
-		if group.Discovery != nil {
-			// Discovered servers are not in the group's spec, so only their weight in the kernel is known.
-			weight = server.Weight
-		}
-
 		parsed, _ := netip.ParseAddrPort(address) // the agent has formatted it
 		available := server.Healthy && server.Drain == nil && server.Paused == ""
 		idleBackup := server.Backup && server.Weight == 0
-		hasWeight := weight > 0 && !idleBackup
+		hasWeight := configuredWeight(group, address, server) > 0 && !idleBackup
 		if !leaves(parsed) && available && hasWeight {
 			n++
 		}

@@ -20,6 +20,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/tfsdk"
 	"github.com/hashicorp/terraform-plugin-framework/types"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/client"
 	"github.com/lvs-director/terraform-provider-lvs/internal/client/maintenance"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/attribute"
@@ -62,13 +63,14 @@ func (*drainAction) Schema(_ context.Context, _ action.SchemaRequest, resp *acti
 				"server to service. Defaults to `false`."},
 			"wait": schema.StringAttribute{CustomType: timetypes.GoDurationType{}, Optional: true,
 				MarkdownDescription: "How long to wait for the server's connections to close, such as `2m`. Remaining " +
-					"connections cause a warning, and persistent clients that still arrive an error. With `undo`, how long to " +
+					"connections cause a warning, and persistent clients that still arrive an error. UDP flows " +
+					"then move to the other servers, or the action fails. With `undo`, how long to " +
 					"wait for the server to pass a new health check; if it does not, the drain still ends, but the action fails. " +
 					"Defaults to `0s`."},
 			"min_remaining": schema.Int64Attribute{Optional: true,
 				MarkdownDescription: "Minimum number of other real servers of the virtual server that must be healthy " +
-					"and accepting connections on each director. With fewer, the action fails immediately and changes " +
-					"nothing. Defaults to `0`."},
+					"and accepting connections on each director. With fewer, or if a positive value is set and the " +
+					"quorum would be lost, the action fails immediately and changes nothing. Defaults to `0`."},
 		},
 	}
 }
@@ -105,6 +107,8 @@ func (m drainModel) key() spec.ServerKey {
 		Address: netip.AddrPortFrom(attribute.ParseAddress(m.Address), uint16(m.Port.ValueInt64()))}
 }
 
+func (m drainModel) scope() client.DrainScope { return client.DrainScope(m.Directors.IsNull()) }
+
 // ModifyPlan warns of a drain that leaves its service without a server. One with min_remaining never does.
 func (a *drainAction) ModifyPlan(ctx context.Context, req action.ModifyPlanRequest, resp *action.ModifyPlanResponse) {
 	m := readDrain(ctx, req.Config, &resp.Diagnostics)
@@ -138,7 +142,7 @@ func (a *drainAction) Invoke(ctx context.Context, req action.InvokeRequest, resp
 	directors, _ := a.cluster.Find(names)
 	limit := attribute.DurationOr(m.Wait, 0, 0).Std()
 	if m.Undo.ValueBool() {
-		a.report(resp, endDrain(ctx, directors, m.key(), limit))
+		a.report(resp, endDrain(ctx, directors, m, limit))
 		return
 	}
 
@@ -168,7 +172,7 @@ func (a *drainAction) startDrain(
 
 	server := m.key().String()
 	done := cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
-		object, err := d.Client.Drain(ctx, server)
+		object, err := d.Client.Drain(ctx, server, m.scope())
 		if err != nil {
 			return "", err
 		}
@@ -179,7 +183,8 @@ func (a *drainAction) startDrain(
 }
 
 // endDrain returns a server to service, after it has had up to limit to pass a health check. It returns a message for each director.
-func endDrain(ctx context.Context, directors []*cluster.Director, server spec.ServerKey, limit time.Duration) cluster.Outcomes[string] {
+func endDrain(ctx context.Context, directors []*cluster.Director, m drainModel, limit time.Duration) cluster.Outcomes[string] {
+	server := m.key()
 	return cluster.InParallel(ctx, directors, func(ctx context.Context, d *cluster.Director) (string, error) {
 		var unhealthy error
 		if limit > 0 {
@@ -187,7 +192,7 @@ func endDrain(ctx context.Context, directors []*cluster.Director, server spec.Se
 		}
 
 		// The drain ends either way: Terraform does not repeat the action, and the check keeps a failing server out.
-		err := d.Client.EndDrain(ctx, server.String())
+		err := d.Client.EndDrain(ctx, server.String(), m.scope())
 		return fmt.Sprintf("%s returned %s to service", d.Name, server), cmp.Or(err, unhealthy)
 	})
 }

@@ -2,6 +2,7 @@ package actions
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -39,7 +40,13 @@ func (a *drainAction) awaitConnections(ctx context.Context, resp *action.InvokeR
 	})
 	a.addErrors(&resp.Diagnostics, drain.Failures, len(directors)-len(drain.Failures))
 
-	switch err := drain.StillArriving(); {
+	quietFlows, busyFlows := drain.MoveFlows(ctx)
+	if quietFlows != nil {
+		resp.Diagnostics.AddWarning("UDP Flows Stay", fmt.Sprintf("%s gets no packets now, but a sender that has only paused would "+
+			"reach it again: %s.", key, quietFlows))
+	}
+
+	switch err := errors.Join(busyFlows, drain.StillArriving()); {
 	case err != nil:
 		resp.Diagnostics.AddError("Clients Still Arrive", fmt.Sprintf("%s stays drained, but %s (%s).", key, err, timeout))
 	case timeout != nil && drain.Connections > 0:

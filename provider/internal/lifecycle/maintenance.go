@@ -35,7 +35,7 @@ func (r *clusterResource[Spec, State, M]) restoreMaintenance(ctx context.Context
 	var errs []error
 	for _, key := range slices.Compact(servers) {
 		// The server is not found if the write has omitted it.
-		if _, err := d.Client.Drain(ctx, key); !client.IsStatus(err, http.StatusNotFound) {
+		if _, err := d.Client.Drain(ctx, key, client.SomeDirectors); !client.IsStatus(err, http.StatusNotFound) {
 			errs = append(errs, err)
 		}
 	}

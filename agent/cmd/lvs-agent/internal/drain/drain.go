@@ -24,6 +24,7 @@ const preflightTimeout = 10 * time.Second
 // Command is one run.
 type Command struct {
 	Target       Target
+	Scope        client.DrainScope
 	Undo         bool
 	Wait         time.Duration
 	MinRemaining int
@@ -125,10 +126,10 @@ func (c Command) change(ctx context.Context, servers []maintenance.Server) (chan
 
 func (c Command) changeOne(ctx context.Context, s maintenance.Server) (result string, _ error) {
 	if c.Undo {
-		return "takes connections again", s.Client.EndDrain(ctx, s.Key.String())
+		return "takes connections again", s.Client.EndDrain(ctx, s.Key.String(), c.Scope)
 	}
 
-	server, err := s.Client.Drain(ctx, s.Key.String())
+	server, err := s.Client.Drain(ctx, s.Key.String(), c.Scope)
 	if err != nil {
 		return "", err
 	}

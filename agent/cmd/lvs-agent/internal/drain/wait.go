@@ -33,7 +33,7 @@ func (c Command) awaitIdle(ctx context.Context, drained []maintenance.Server) er
 	}
 
 	drain, lastReport := maintenance.Drain{Servers: drained}, time.Now()
-	isIdle := c.until(ctx, func() bool {
+	c.until(ctx, func() bool {
 		idle := drain.Poll(ctx)
 		if !idle && time.Since(lastReport) >= progressInterval {
 			lastReport = time.Now()
@@ -43,11 +43,15 @@ func (c Command) awaitIdle(ctx context.Context, drained []maintenance.Server) er
 	})
 
 	failure := errors.Join(slices.Collect(maps.Values(drain.Failures))...)
-	if err := errors.Join(ctx.Err(), failure, drain.StillArriving()); err != nil {
+	quietFlows, busyFlows := drain.MoveFlows(ctx)
+	if err := errors.Join(ctx.Err(), failure, busyFlows, drain.StillArriving()); err != nil {
 		return fmt.Errorf("%s stays drained, but may not be idle: %w", c.Target, err)
 	}
 
-	if isIdle {
+	if quietFlows != nil {
+		fmt.Fprintf(c.Warnings, "warning: %s gets no packets now, but a sender that has only paused would reach it again: %v\n", c.Target, quietFlows)
+	}
+	if drain.Connections == 0 {
 		fmt.Fprintf(c.Out, "%s has no connections left\n", c.Target)
 	} else {
 		fmt.Fprintf(c.Warnings, "warning: %s still has %s after %s, which break if it stops\n", c.Target, drain.Left(), c.Wait)

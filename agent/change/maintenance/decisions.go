@@ -1,0 +1,142 @@
+// Package maintenance lets a director that has missed a drain, or its undo, copy it from a partner. A drain is no part of the
+// configuration, so no apply would repair that. docs/decisions/ipvs.md has the design.
+package maintenance
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine/longlock"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
+	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+)
+
+// Decision is the last request to begin or end the maintenance of a real server.
+type Decision struct {
+	Server  string    `json:"server"`
+	Drained bool      `json:"drained"`
+	At      time.Time `json:"at"`
+	// ForAll is false for a request that was meant only for this director. That is never copied, but outranks older decisions.
+	ForAll bool `json:"for_all"`
+}
+
+// Ledger keeps the decisions on disk.
+type Ledger interface {
+	Entries() ([]Decision, error)
+	Set(...Decision) error
+}
+
+// Store has the desired state.
+type Store interface {
+	Desired() spec.Desired
+	Update(decide func(spec.Desired) ([]spec.Change, error)) (spec.Desired, error)
+}
+
+// Config is what a Copier needs. All fields are required.
+type Config struct {
+	Store    Store
+	Partners func() spec.Partners
+	// Others returns the partners' snapshots, with nil for one that does not respond. Prompt has one compare itself with this director.
+	Others func(context.Context) serving.Cluster
+	Prompt func(ctx context.Context, partner string) error
+	Ledger Ledger
+	// Decided is called after the decisions have changed. It must not block.
+	Decided func(forAll bool)
+	Log     *slog.Logger
+}
+
+// Copier records this director's decisions, and copies the newer ones of its partners. It is safe for concurrent use.
+type Copier struct {
+	Config
+	wake chan struct{}
+
+	// deciding is held while a drain and its decision change, so that a copy cannot overwrite a request.
+	deciding longlock.Mutex
+	// decisions is by server. The map is replaced, and never modified.
+	decisions atomic.Pointer[map[string]Decision]
+}
+
+// New returns a Copier that knows the stored decisions.
+func New(c Config) *Copier {
+	stored, _ := c.Ledger.Entries() // without them, each drain counts as a request for only this director
+
+	decisions := map[string]Decision{}
+	for _, d := range stored {
+		decisions[d.Server] = d
+	}
+
+	copier := &Copier{Config: c, wake: make(chan struct{}, 1)}
+	copier.decisions.Store(&decisions)
+	return copier
+}
+
+// Decide runs a request that begins or ends the maintenance of a real server, and records it if it succeeds.
+func (c *Copier) Decide(key spec.ServerKey, forAll bool, request func() error) error {
+	c.deciding.Lock()
+	defer c.deciding.Unlock()
+
+	// The last decision may have come from a director whose clock is ahead.
+	at := time.Now()
+	if last := c.last(c.Store.Desired(), key).At; !at.After(last) {
+		at = last.Add(time.Millisecond)
+	}
+
+	if err := request(); err != nil {
+		return err
+	}
+
+	c.record(Decision{Server: key.String(), Drained: inMaintenance(c.Store.Desired(), key), At: at.Round(0), ForAll: forAll})
+	c.Decided(forAll)
+	return nil
+}
+
+// DecidedForAll returns spec.RealServerState.DrainDecided for a server that is in maintenance or not. It does not block.
+func (c *Copier) DecidedForAll(key spec.ServerKey, drained bool) time.Time {
+	decisions := *c.decisions.Load()
+	if len(decisions) == 0 {
+		return time.Time{}
+	}
+
+	if d := decisions[key.String()]; d.ForAll && d.Drained == drained {
+		return d.At
+	}
+	return time.Time{}
+}
+
+// last returns the decision that explains a server's state. A record does not if the server has been deleted and created since.
+func (c *Copier) last(d spec.Desired, key spec.ServerKey) Decision {
+	drained := inMaintenance(d, key)
+	if recorded, exists := (*c.decisions.Load())[key.String()]; exists && recorded.Drained == drained {
+		return recorded
+	}
+
+	drain, _ := d.Drains.Get(key)
+	return Decision{Server: key.String(), Drained: drained, At: drain.Since}
+}
+
+func inMaintenance(d spec.Desired, key spec.ServerKey) bool {
+	drain, exists := d.Drains.Get(key)
+	return exists && !drain.Removes()
+}
+
+// record also forgets the servers that are gone. The caller holds deciding.
+func (c *Copier) record(news ...Decision) {
+	servers, decisions := c.Store.Desired().RealServers, maps.Clone(*c.decisions.Load())
+	for _, d := range news {
+		decisions[d.Server] = d
+	}
+	maps.DeleteFunc(decisions, func(server string, _ Decision) bool {
+		key, _ := spec.ParseServerKey(server) // an invalid key matches nothing
+		_, exists := servers.Get(key)
+		return !exists
+	})
+	c.decisions.Store(&decisions)
+
+	if err := c.Ledger.Set(slices.Collect(maps.Values(decisions))...); err != nil {
+		c.Log.Warn("cannot store when a drain was requested, so a restart would forget it", "error", err)
+	}
+}
