@@ -26,8 +26,9 @@ type addressReconciler struct {
 	routes    Routes
 	rules     Rules
 	budget    *neighbor.Budget
-	// roles is Config.Roles.
-	roles func(active map[string]bool)
+	// roles and roleLinger are those of Config.
+	roles      func(active map[string]bool)
+	roleLinger func(instance string) time.Duration
 	// onAcquiring and onReleasing are those of Config.
 	onAcquiring func([]Move)
 	onReleasing func(Move)
@@ -114,6 +115,8 @@ type applied struct {
 	removeRetry time.Time
 	// role is the last value passed to roles for the client, or nil before the first call.
 	role *bool
+	// roleLasts is the earliest time at which roles learns of the last release.
+	roleLasts time.Time
 	// acquired is set between onAcquiring and onReleasing. takeovers is that of the last onAcquiring.
 	acquired  bool
 	takeovers uint64
@@ -132,6 +135,7 @@ func newAddressReconciler(c Config) *addressReconciler {
 		rules:       c.Rules,
 		budget:      c.ARPBudget,
 		roles:       c.Roles,
+		roleLinger:  c.RoleLinger,
 		onAcquiring: c.OnAcquiring,
 		onReleasing: c.OnReleasing,
 		wakeup:      make(chan struct{}, 1),
@@ -163,9 +167,9 @@ func (a *addressReconciler) Run(ctx context.Context) {
 		case <-timer.C:
 		}
 
-		a.notifyRoles(true)
+		a.notifyRoles(true, false)
 		next := a.reconcile()
-		a.notifyRoles(false)
+		next = earliest(next, a.notifyRoles(false, running))
 		if !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
@@ -173,8 +177,9 @@ func (a *addressReconciler) Run(ctx context.Context) {
 }
 
 // notifyRoles reports the clients that have become active since the last call or, if active is false, those that have become
-// inactive and released their addresses. The callback may be slow, so it runs without the lock.
-func (a *addressReconciler) notifyRoles(active bool) {
+// inactive and released their addresses. The callback may be slow, so it runs without the lock. With mayLinger, it
+// returns when a delayed report is due, or zero.
+func (a *addressReconciler) notifyRoles(active, mayLinger bool) (due time.Time) {
 	var news []*applied
 	roles := map[string]bool{}
 	a.mu.Lock()
@@ -188,6 +193,10 @@ func (a *addressReconciler) notifyRoles(active bool) {
 		if stillReleasing := !active && len(state.addresses) > 0; stillReleasing {
 			continue
 		}
+		if mayLinger && time.Now().Before(state.roleLasts) {
+			due = earliest(due, state.roleLasts)
+			continue
+		}
 
 		news = append(news, state)
 		roles[c.name()] = active
@@ -195,7 +204,7 @@ func (a *addressReconciler) notifyRoles(active bool) {
 	a.mu.Unlock()
 
 	if len(news) == 0 {
-		return
+		return due
 	}
 
 	a.roles(roles)
@@ -205,6 +214,7 @@ func (a *addressReconciler) notifyRoles(active bool) {
 	for _, state := range news {
 		state.role = &active
 	}
+	return due
 }
 
 // reconcileNow runs a pass synchronously.
@@ -289,7 +299,7 @@ func (a *addressReconciler) removeUnwanted(c client, state *applied, w *desired)
 	// An inactive client wants nothing. Its interface with the virtual MAC keeps the addresses, but goes on standby.
 	standby := ""
 	if !w.active {
-		a.notifyReleasing(state, w)
+		a.notifyReleasing(c, state, w)
 		state.forgetAnnouncements()
 		for _, obsolete := range []kernelTask{addRoutes, addRules, announceVIPs} {
 			c.attempted(obsolete, nil)

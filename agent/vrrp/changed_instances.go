@@ -25,7 +25,8 @@ func (e *Engine) updateChanged(changed []string, before []spec.VRRPInstance) {
 	}
 
 	// The prepared input and the packet filter are always computed for all instances.
-	affectsAll := e.preparing || slices.ContainsFunc(specs, func(v spec.VRRPInstance) bool { return v.DropsPacketsToVIPs() })
+	isFiltered := func(v spec.VRRPInstance) bool { return v.DropsPacketsToVIPs() || len(v.WithoutSSH) > 0 }
+	affectsAll := e.preparing || slices.ContainsFunc(specs, isFiltered)
 	if affectsAll {
 		e.updateInstances()
 		return

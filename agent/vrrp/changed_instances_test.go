@@ -96,7 +96,7 @@ func anyInstance(r *rand.Rand) spec.VRRPInstance {
 	v.AdvertisementInterval = spec.Duration(40 * time.Second) // nothing becomes active meanwhile
 	v.SyncGroup = []string{"", "", "inside", "outside"}[r.IntN(4)]
 	v.VirtualMAC = r.IntN(4) == 0
-	v.AcceptMode = r.IntN(6) > 0
+	v.AcceptMode = new(r.IntN(6) > 0)
 	// 127.0.0.1 belongs to the host.
 	v.VirtualAddresses = []netip.Prefix{netip.MustParsePrefix([]string{"127.0.0.1/8", "192.0.2.1/24", "192.0.2.2/24", "192.0.2.3/32"}[r.IntN(4)])}
 	if r.IntN(3) == 0 {

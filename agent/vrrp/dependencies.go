@@ -69,8 +69,9 @@ type VirtualLinks interface {
 
 // PacketFilter drops packets to local addresses (accept_mode = false).
 type PacketFilter interface {
-	// DropPacketsTo drops packets to these addresses and to no others. A repeated call only reverts external changes.
-	DropPacketsTo(addresses []netip.Addr) error
+	// DropPacketsTo drops packets to these addresses, new SSH connections to withoutSSH, and nothing else. A repeated call only
+	// reverts external changes.
+	DropPacketsTo(addresses, withoutSSH []netip.Addr) error
 }
 
 // Routes manages virtual routes in the kernel's tables. It marks its routes and touches no others.

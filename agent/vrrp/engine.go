@@ -81,6 +81,8 @@ type Config struct {
 	// happens once the new active router has announced them. It is also called for instances without addresses. Address
 	// changes block until it returns.
 	Roles func(active map[string]bool)
+	// RoleLinger returns by how much that call is delayed after an instance has released its addresses, unless the engine stops.
+	RoleLinger func(instance string) time.Duration
 	// OnAcquiring is called before the addresses of instances are added and announced, and OnReleasing before those
 	// of an instance are removed. Address changes block until they return. They must not call the engine.
 	OnAcquiring func([]Move)

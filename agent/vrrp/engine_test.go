@@ -146,7 +146,7 @@ func instance(priority int) spec.VRRPInstance {
 		Priority:              priority,
 		Preempt:               true,
 		AdvertisementInterval: spec.Duration(interval),
-		AcceptMode:            true,
+		AcceptMode:            new(true),
 		VirtualAddresses:      []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24")},
 	}
 }

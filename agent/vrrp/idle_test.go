@@ -32,7 +32,7 @@ func TestEngine_PollsOnlyForWhatTheKernelDoesNotReport(t *testing.T) {
 		"fault":       {func(v *spec.VRRPInstance) { v.Interface = "missing" }, true},
 		"tracker":     {func(v *spec.VRRPInstance) { v.TrackScripts = map[string]spec.Track{"ok": {}} }, false},
 		"virtual MAC": {func(v *spec.VRRPInstance) { v.VirtualMAC = true }, true},
-		"accept_mode": {func(v *spec.VRRPInstance) { v.AcceptMode = false }, true},
+		"accept_mode": {func(v *spec.VRRPInstance) { v.AcceptMode = new(false) }, true},
 		"route": {func(v *spec.VRRPInstance) {
 			v.VirtualRoutes = []spec.VirtualRoute{{Destination: netip.MustParsePrefix("198.51.100.0/24")}}
 		}, true},

@@ -333,6 +333,12 @@ func (e *Engine) toleratesMissingAddress(inst *instance, f interfaceFacts) bool 
 		return false
 	}
 
+	// A network manager may remove the address with the carrier, and no advert could be sent anyway.
+	if _, down := e.Interfaces.Carrier(inst.spec.Interface); down != nil && !inst.spec.TracksPrimaryInterface() {
+		inst.addressMissingSince = time.Time{}
+		return true
+	}
+
 	p := inst.current.params
 	grace := p.ActiveDownInterval(p.Interval)
 	if inst.addressMissingSince.IsZero() {
@@ -351,15 +357,17 @@ func (e *Engine) addressesFailed(r *virtualRouter, err error) {
 	e.Trigger()
 }
 
-// dropPackets applies accept_mode = false, whatever the state of the instances.
+// dropPackets applies accept_mode, whatever the state of the instances.
 func (e *Engine) dropPackets() error {
-	var addresses []netip.Addr
+	var addresses, withoutSSH []netip.Addr
 	for _, name := range slices.Sorted(maps.Keys(e.instances)) {
-		if inst := e.instances[name]; inst.spec.DropsPacketsToVIPs() {
+		inst := e.instances[name]
+		if inst.spec.DropsPacketsToVIPs() {
 			addresses = append(addresses, addrs(prefixesOf(inst.vips))...)
 		}
+		withoutSSH = append(withoutSSH, inst.spec.WithoutSSH...)
 	}
-	return e.PacketFilter.DropPacketsTo(addresses)
+	return e.PacketFilter.DropPacketsTo(addresses, withoutSSH)
 }
 
 // labelAddresses sets the address labels of all instances. It must run before addresses are added.

@@ -132,7 +132,7 @@ func TestEngine_66_AcceptModeHoldsOnEveryInterface(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := startOutside(t, vrrp.NewMemoryNetwork(), "11", &link.MemoryLedger{})
 		v := elsewhere(steady(150), "eth2")
-		v.AcceptMode = false
+		v.AcceptMode = new(false)
 		d.set(web(v))
 		eventually(t, "packets to it are dropped", func() bool {
 			return strings.Contains(d.machine.String(), "daddr 198.51.100.1 drop\n")

@@ -84,9 +84,10 @@ func (a *addressReconciler) notifyAcquiring(active map[client]*desired) {
 }
 
 // notifyReleasing reports once that an inactive client is about to lose its addresses.
-func (a *addressReconciler) notifyReleasing(state *applied, w *desired) {
+func (a *addressReconciler) notifyReleasing(c client, state *applied, w *desired) {
 	if state.acquired {
 		a.onReleasing(w.move)
+		state.roleLasts = time.Now().Add(a.roleLinger(c.name()))
 	}
 	state.acquired = false
 }

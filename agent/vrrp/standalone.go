@@ -3,6 +3,7 @@ package vrrp
 import (
 	"log/slog"
 	"net/netip"
+	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -42,6 +43,7 @@ func Standalone(h Host, n Network) Config {
 		OnDoubt:      func() {},
 		OnSuccession: func() {},
 		Roles:        func(map[string]bool) {},
+		RoleLinger:   func(string) time.Duration { return 0 },
 		OnAcquiring:  func([]Move) {},
 		OnReleasing:  func(Move) {},
 		Publish:      func(...spec.Event) {},

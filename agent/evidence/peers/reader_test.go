@@ -8,6 +8,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
+	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
 
 // slowDirector returns the state that it had when a request arrived, after a delay.
@@ -15,6 +16,7 @@ type slowDirector struct {
 	*fakeDirector
 	delay     time.Duration
 	snapshots int
+	instances map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]
 }
 
 func (d *slowDirector) setDelay(delay time.Duration) {
@@ -33,7 +35,7 @@ func (d *slowDirector) PollSnapshot(ctx context.Context, _ string, _ bool) (*spe
 	if err != nil {
 		return nil, "", err
 	}
-	return &spec.Snapshot{Name: d.name}, "", nil
+	return &spec.Snapshot{Name: d.name, VRRPInstances: d.instances}, "", nil
 }
 
 func newPair(t *testing.T) (*Reader, *slowDirector) {
@@ -171,6 +173,29 @@ func TestSlowDirectorIsAwaitedOnlyIfItIsNeeded(t *testing.T) {
 			others := c.OthersUntil(t.Context(), Current, func(read serving.Cluster) bool { return read[needed] != nil })
 			if took := time.Since(began); took != want || others[needed] == nil || len(others) != 2 {
 				t.Errorf("waiting for %s returned %v after %s, want it after %s", needed, others, took, want)
+			}
+		})
+	}
+}
+
+func TestNoOldVerdictStandsInOnADirectorInFault(t *testing.T) {
+	t.Parallel()
+
+	for state, standsIn := range map[spec.InstanceState]bool{spec.InstanceBackup: true, spec.InstanceFault: false} {
+		synctest.Test(t, func(t *testing.T) {
+			c, partner := newPair(t)
+			holder := spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{Spec: st.Instance("web", 100).Value.(spec.VRRPInstance)}
+			own := holder
+			holder.Status.State, own.Status.State = spec.InstanceActive, state
+			partner.instances = map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{"web": holder}
+			c.config.Self.(*slowDirector).instances = map[string]spec.Object[spec.VRRPInstance, spec.VRRPInstanceState]{"web": own}
+
+			before, _ := c.Probe(t.Context())
+			time.Sleep(10 * time.Second)
+			partner.setDelay(20 * time.Second)
+
+			if after, _ := c.Probe(t.Context()); (after == before) != standsIn {
+				t.Errorf("in state %s, the old verdict stands in: %t", state, !standsIn)
 			}
 		})
 	}

@@ -25,9 +25,11 @@ type survey struct {
 	// number orders surveys by their start.
 	number uint64
 	begun  time.Time
-	// early is closed when interim is set, and done when the other fields are.
+	// early is closed when interim and hasOwnFault are set, and done when the other fields are.
 	early, done     chan struct{}
 	interim, report *spec.Serving
+	// hasOwnFault means that this director cannot take some VIPs. It takes the others from a dead partner, which interim then shows.
+	hasOwnFault bool
 	// complete means that every director responded.
 	complete     bool
 	ended, stale time.Time
@@ -65,7 +67,7 @@ func (c *Reader) Probe(ctx context.Context) (*spec.Serving, error) {
 		return s.report, nil
 	case showsOutage(s.interim):
 		return s.interim, nil
-	case hasPrevious && previous.complete:
+	case hasPrevious && previous.complete && !s.hasOwnFault:
 		return previous.report, nil
 	}
 
@@ -90,6 +92,19 @@ func showsOutage(report *spec.Serving) bool {
 		return w.Code == spec.WarningNotServed || w.Code == spec.WarningServingUnknown
 	}
 	return slices.ContainsFunc(report.Problems, affectsClients) && !mayShowMove(report)
+}
+
+func hasFault(s *spec.Snapshot) bool {
+	if s == nil {
+		return true
+	}
+
+	for _, instance := range s.VRRPInstances {
+		if instance.Status.State == spec.InstanceFault {
+			return true
+		}
+	}
+	return false
 }
 
 func (s *survey) isDone() bool {
@@ -171,6 +186,7 @@ func (c *Reader) gather(s *survey, members []*member, f Freshness, late <-chan t
 
 	all[0] = members[0].readForReport(ctx, f)
 	work = time.Since(begun)
+	s.hasOwnFault = hasFault(all[0].Snapshot)
 
 	for pending := len(members) - 1; pending > 0; {
 		select {

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/netip"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,6 +50,7 @@ type director struct {
 	// dropsAdverts makes sendOnly a port that passes nothing.
 	dropsAdverts bool
 	broken       error
+	downLink     string
 
 	deaf            map[string]string
 	probes, queries int
@@ -211,6 +213,12 @@ func (d *director) Reconnected(string) {
 	d.announcements++
 }
 
-func (*director) Carrier(string) (int, error) { return 1, nil }
+func (d *director) Carrier(iface string) (int, error) {
+	defer d.lock()()
+	if iface == d.downLink {
+		return 1, syscall.ENETDOWN
+	}
+	return 1, nil
+}
 
 func (d *director) Source(string, spec.Family) (int, netip.Addr, error) { return 1, d.address, nil }

@@ -29,6 +29,8 @@ type usage struct {
 	gateways []netip.Addr
 	// yields means that some instance moves its VIPs if this network fails.
 	yields bool
+	// linkMayBeLost is the result of mayLoseLink for some instance.
+	linkMayBeLost bool
 }
 
 // group is a sync group, or an instance without one.
@@ -76,6 +78,7 @@ func (l *layout) add(name string, v spec.VRRPInstance) {
 		for _, vip := range addresses[iface] {
 			on := attachment{iface, spec.FamilyOf(vip.Addr())}
 			l.addVIP(name, on, vip, routes)
+			l.networks[on].linkMayBeLost = l.networks[on].linkMayBeLost || mayLoseLink(v, iface, vip)
 			if !slices.Contains(g.networks, on) {
 				g.networks = append(g.networks, on)
 			}

@@ -80,6 +80,8 @@ type network struct {
 	attachment
 	*usage
 	routers map[netip.Addr]*router
+	// link has the rounds without a carrier as its misses.
+	link router
 	// partners has their addresses on this network. The zero address means that a partner is attached without one.
 	partners map[string]netip.Addr
 
@@ -116,6 +118,7 @@ func (n *network) setRouters(addresses []netip.Addr) {
 // record takes the outcome of a round.
 func (n *network) record(round int, o outcome) {
 	n.last = o
+	n.recordLink(round, !o.noCarrier)
 
 	for address, r := range n.routers {
 		switch {
@@ -157,26 +160,31 @@ func (n *network) compare(resp response) {
 		if slices.Contains(theirs.Unprobed, address) {
 			continue
 		}
-		if resp.responded && r.precedes(resp) {
-			r.compared = true
-		}
-
-		_, known := r.reachedBy[resp.partner]
-		switch {
-		case !r.precedes(resp):
-		case !slices.Contains(theirs.Reached, address):
-			delete(r.reachedBy, resp.partner)
-			r.shared = r.shared || slices.Contains(theirs.Routers, address)
-		case !known:
-			if r.reachedBy == nil {
-				r.reachedBy = map[string]testimony{}
-			}
-			r.reachedBy[resp.partner] = testimony{resp.neighborhood.Name, r.misses}
-		}
+		r.compare(resp, slices.Contains(theirs.Routers, address), slices.Contains(theirs.Reached, address))
 	}
+	n.link.compare(resp, attached, theirs.Carrier)
 
 	if n.silence.precedes(resp) {
 		n.silence.compare(resp, theirs, attached)
+	}
+}
+
+// compare takes a partner's response, which says whether it has probed the router, and whether that has replied.
+func (r *router) compare(resp response, probed, reached bool) {
+	if !r.precedes(resp) {
+		return
+	}
+	r.compared = r.compared || resp.responded
+
+	switch _, known := r.reachedBy[resp.partner]; {
+	case !reached:
+		delete(r.reachedBy, resp.partner)
+		r.shared = r.shared || probed
+	case !known:
+		if r.reachedBy == nil {
+			r.reachedBy = map[string]testimony{}
+		}
+		r.reachedBy[resp.partner] = testimony{resp.neighborhood.Name, r.misses}
 	}
 }
 
@@ -200,13 +208,13 @@ func (n *network) allKnownRouters(matches func(*router) bool) bool {
 // isUrgent reports whether the next round has to follow immediately. That includes a lasting silence, so that a muted router
 // notices its end before a returning backup takes over.
 func (n *network) isUrgent() bool {
-	undecided := n.anyRouter(func(r *router) bool { return r.isUndecided() || len(r.confirmed()) < len(r.reachedBy) })
-	return undecided || n.silence.misses > 0
+	isOpen := func(r *router) bool { return r.isUndecided() || len(r.confirmed()) < len(r.reachedBy) }
+	return n.anyRouter(isOpen) || isOpen(&n.link) || n.silence.misses > 0
 }
 
 // isTroubled reports whether something is or may be wrong. A router that has never replied to any director is not.
 func (n *network) isTroubled() bool {
-	return n.isUrgent() || n.anyRouter(func(r *router) bool { return r.problem() != "" })
+	return n.isUrgent() || n.link.problem() != "" || n.anyRouter(func(r *router) bool { return r.problem() != "" })
 }
 
 // awaitsComparison reports whether only a partner that has not responded yet can show that the streak is a failure.
@@ -242,7 +250,7 @@ func (n *network) state() (worst spec.NetworkState) {
 	for _, address := range slices.SortedFunc(maps.Keys(n.routers), netip.Addr.Compare) {
 		worst = worse(worst, n.routerState(address))
 	}
-	return worst
+	return worse(worst, n.linkState())
 }
 
 func (n *network) routerState(address netip.Addr) spec.NetworkState {

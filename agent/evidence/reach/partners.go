@@ -45,7 +45,7 @@ func (w *Watcher) askPartners(ctx context.Context) {
 	var troubled, lacksAddress, lacksReply bool
 	for _, n := range w.networks {
 		troubled = troubled || n.isTroubled() || n.anyRouter((*router).awaitsComparison)
-		lacksReply = lacksReply || len(n.last.routers) < len(n.routers)
+		lacksReply = lacksReply || len(n.last.routers) < len(n.routers) || n.last.noCarrier
 		if n.yields && len(n.partners) < len(w.partners) {
 			lacksAddress = true
 		}
@@ -128,7 +128,8 @@ func (w *Watcher) describe(l *layout, on attachment, holds func(instance string)
 		}
 	}
 	_, n.Address, _ = w.Links.Source(on.iface, on.family)
-	n.Adverts = w.advertsOn(u)
+	_, down := w.Links.Carrier(on.iface)
+	n.Carrier, n.Adverts = down == nil, w.advertsOn(u)
 	routers, _ := w.routersOn(l, on)
 
 	w.mu.Lock()

@@ -34,13 +34,21 @@ type outcome struct {
 	counted    bool
 	adverts    uint64
 	lastAdvert time.Time
-	// err means that the round proves nothing.
+	// noCarrier is set only if the link is watched.
+	noCarrier bool
+	// err means that the round proves nothing about the neighbors.
 	err error
 }
 
 // probe runs one round on a network. It asks the partners only if no router replies, and other hosts only if no partner does.
 // thorough means that some network is silent.
 func (w *Watcher) probe(ctx context.Context, n *network, thorough bool) (o outcome) {
+	if n.watchesLink() {
+		if _, down := w.Links.Carrier(n.iface); down != nil {
+			return outcome{noCarrier: true, err: down}
+		}
+	}
+
 	watchesSilence := n.yields && len(w.partners) > 0
 	noRouter := len(n.last.routers) == 0
 	needsPartners := noRouter || thorough

@@ -263,6 +263,9 @@ func (w *Watcher) configure() (changed bool) {
 			w.networks[on] = &network{attachment: on, routers: map[netip.Addr]*router{}, partners: map[string]netip.Addr{}}
 		}
 		n := w.networks[on]
+		if losesLinkToTracker := n.usage != nil && n.linkMayBeLost && !u.linkMayBeLost; losesLinkToTracker {
+			n.recovered, n.penalty = time.Time{}, 0 // a tracker has no damping
+		}
 		n.usage = u
 
 		// A former partner is not asked again, so its last response must not stay in effect.

@@ -500,7 +500,7 @@ func TestWire_VirtualMACCanBeChangedWithoutAFailover(t *testing.T) {
 	}
 }
 
-func withoutAcceptMode(v *spec.VRRPInstance) { v.AcceptMode = false }
+func withoutAcceptMode(v *spec.VRRPInstance) { v.AcceptMode = new(false) }
 
 func TestWire_65_66_WithoutAcceptModeOnlyNeighborDiscoveryIsAccepted(t *testing.T) {
 	t.Parallel()
@@ -534,7 +534,7 @@ func TestWire_65_66_WithoutAcceptModeOnlyNeighborDiscoveryIsAccepted(t *testing.
 				t.Errorf("nobody answered for the address: %q", got)
 			}
 			output(t, d.host, "busybox", "ping", "-c", "1", "-W", "5", tt.address) // the host's own address responds
-			v.AcceptMode = true
+			v.AcceptMode = new(true)
 			d.set(web(v))
 			if !pings() {
 				t.Error("packets to the address are not taken, though they may be")
