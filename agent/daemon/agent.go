@@ -50,7 +50,8 @@ type Agent struct {
 	from     *handover.Predecessor
 	awaiting <-chan struct{}
 
-	started chan struct{} // closed once the agent is serving
+	supervisor Supervisor
+	started    chan struct{} // closed once the agent is serving
 }
 
 // parts is the result of assemble. Until then, only sys is set.

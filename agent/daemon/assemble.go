@@ -36,20 +36,22 @@ import (
 
 // The names of ledgers in the store.
 const (
-	ledgerServices  = "services"
-	ledgerAdoptions = "adoptions"
-	ledgerFailovers = "failovers"
-	ledgerSettings  = "settings"
-	ledgerTerms     = "terms"
-	ledgerPlaces    = "places"
-	ledgerLookups   = "lookups"
-	ledgerDemoted   = "demoted"
-	ledgerLineage   = "lineage"
-	ledgerOverrides = "lineage_overrides"
-	ledgerGateways  = "gateways"
-	ledgerLiveness  = "liveness"
-	ledgerRouters   = "routers"
-	ledgerDrains    = "vip_drains"
+	ledgerServices    = "services"
+	ledgerAdoptions   = "adoptions"
+	ledgerFailovers   = "failovers"
+	ledgerSettings    = "settings"
+	ledgerTerms       = "terms"
+	ledgerPlaces      = "places"
+	ledgerLookups     = "lookups"
+	ledgerDemoted     = "demoted"
+	ledgerLineage     = "lineage"
+	ledgerOverrides   = "lineage_overrides"
+	ledgerGateways    = "gateways"
+	ledgerLiveness    = "liveness"
+	ledgerRouters     = "routers"
+	ledgerDrains      = "vip_drains"
+	ledgerMembers     = "members"
+	ledgerMaintenance = "maintenance"
 )
 
 // assembler constructs the components without starting them. Some refer to each other. A component reaches one that is
@@ -73,6 +75,8 @@ func assemble(s *system.System, intercept ...func(*httpapi.Config)) parts {
 	a.assembleManualFailovers()
 	a.assembleWitness()
 	a.assemblePartners()
+	a.assembleMembers()
+	a.assembleMaintenance()
 	a.assembleConnectionSync()
 	a.assembleBalancing()
 	a.assembleVRRP()
@@ -244,6 +248,7 @@ func (a *assembler) assembleVRRP() {
 
 		OnAcquiring: s.Acquiring,
 		OnReleasing: s.Releasing,
+		RoleLinger:  s.FollowersLinger,
 
 		Roles:   s.SetRoles,
 		Publish: s.Publish,
@@ -271,6 +276,8 @@ func (a *assembler) assembleKernelSettings() {
 	settings.Survey = func() recommended.Survey { return recommended.SurveyOf(s.Running()) }
 	settings.InterfaceSysctls, settings.Translates = s.InterfaceSysctls, s.Translates
 	settings.MayShareIPVS, settings.HasKubeProxy = s.Balancer.MayShareTable, s.HasKubeProxy
+	settings.FirewallNeeds = func() (bool, string) { return s.FirewallNeedsConntrack(s.Running()) }
+	settings.ConntrackChanged = s.Waker(system.ConntrackChanged)
 	settings.Passed = s.Waker(system.SettingsPassed)
 	s.Settings = ipvssettings.New(settings)
 
@@ -293,7 +300,7 @@ func (a *assembler) assembleKernelSettings() {
 	}
 	s.Witness.Admit = s.Rules.AdmitWitnesses
 
-	s.Firewall = h.WatchFirewall(s.Log)
+	s.Firewall = h.WatchFirewall(s.Waker(system.FirewallChanged), s.Log)
 }
 
 // mayBeInTable reports whether IPVS has a service. In doubt it does, so that the service keeps its client filter.

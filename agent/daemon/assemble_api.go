@@ -58,6 +58,8 @@ func (a *assembler) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Neighbors: s.Reach.Neighborhood,
 
 		// Writes.
+		DecideDrain:     s.Maintenance.Decide,
+		MoveFlows:       s.Balancer.MoveFlows,
 		Admit:           a.admitter.Admit,
 		RoutingWarnings: a.reporter.RoutingWarnings,
 		SpecWarnings:    a.admitter.DryRunWarnings,

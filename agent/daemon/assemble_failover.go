@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/confirm"
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/maintenance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/planned"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/lineage"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/members"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/stranger"
@@ -70,6 +72,45 @@ func (a *assembler) assemblePartners() {
 		Self:     peers.Self{Snapshots: s.Snapshots, Log: s.Events, Degraded: s.Store.Degraded(), Revocations: revocations{s}.Unfinished},
 		Partners: s.Partners.Known,
 		Open:     s.Partners.Open,
+	})
+}
+
+func (a *assembler) assembleMembers() {
+	s, h := a.sys, a.sys.Host
+
+	s.Members = members.New(members.Config{
+		Desired:  s.Store.Desired,
+		Partners: s.Partners.Known,
+		Own:      s.OwnElection,
+		Read: func(ctx context.Context, partner string) (spec.Election, error) {
+			return s.Partners.Election(ctx, partner, false)
+		},
+		Avoids: func(iface string, to netip.Addr) bool {
+			used := h.InterfaceTo(to)
+			return used != "" && !h.ARPBudget.SharesPort(iface, used)
+		},
+		Ledger:  store.LedgerOf[members.Record](s.Store, ledgerMembers),
+		Changed: s.Waker(system.MembersChanged),
+		Log:     s.Log,
+	})
+}
+
+func (a *assembler) assembleMaintenance() {
+	s := a.sys
+
+	s.Maintenance = maintenance.New(maintenance.Config{
+		Store:    s.Store,
+		Partners: s.Partners.Known,
+		Others:   func(ctx context.Context) serving.Cluster { return s.Directors.Others(ctx, peers.Current) },
+		Prompt:   s.Partners.DeliverReview,
+		Ledger:   store.LedgerOf[maintenance.Decision](s.Store, ledgerMaintenance),
+		Decided: func(forAll bool) {
+			s.Wake(system.StatusChanged)
+			if forAll {
+				s.Wake(system.DrainDecided)
+			}
+		},
+		Log: s.Log,
 	})
 }
 

@@ -135,7 +135,7 @@ func (l *Leftovers) ReleaseAddresses() error {
 		errRouting = errors.Join(l.links.RetainRules(nil), l.links.RetainRoutes(nil))
 	}
 
-	errLinks := errors.Join(l.links.RetainLinks(nil), l.links.Retain(nil), l.links.DropPacketsTo(nil))
+	errLinks := errors.Join(l.links.RetainLinks(nil), l.links.Retain(nil), l.links.DropPacketsTo(nil, nil))
 	_, errAnnounced := l.links.SetAnnounced(nil)
 	_, errLocal := l.links.SetLocal(nil)
 	return errors.Join(

@@ -102,7 +102,7 @@ func TestPermissionToDrainIsCheckedWithoutAChange(t *testing.T) {
 			t.Error(err)
 		}
 		for key, token := range map[string]string{"web/192.0.2.21:80": "team", "web/192.0.2.32:80": "team", "web/192.0.2.22:80": "reader"} {
-			_, err := clients[token].Drain(t.Context(), key)
+			_, err := clients[token].Drain(t.Context(), key, client.SomeDirectors)
 			if check := clients[token].MayDrain(t.Context(), key); !client.IsStatus(check, http.StatusForbidden) || !client.IsStatus(err, http.StatusForbidden) {
 				t.Errorf("%s, %s: the check returns %v, and the drain %v", token, key, check, err)
 			}

@@ -89,7 +89,7 @@ func TestPageTellsServersApart(t *testing.T) {
 	p.awaitRow("canary", "192.0.2.101:8080 ")
 
 	for _, d := range directors {
-		if _, err := d.api.Drain(t.Context(), "mail/"+drained); err != nil {
+		if _, err := d.api.Drain(t.Context(), "mail/"+drained, client.SomeDirectors); err != nil {
 			t.Fatal(err)
 		}
 		table, _, err := d.table.Read(t.Context())

@@ -369,7 +369,7 @@ func TestPageShowsLiveChanges(t *testing.T) {
 		if i > 0 {
 			p.awaitText("#services", "drained only on lb1")
 		}
-		if _, err := d.api.Drain(t.Context(), "mail/198.51.100.41:25"); err != nil {
+		if _, err := d.api.Drain(t.Context(), "mail/198.51.100.41:25", client.SomeDirectors); err != nil {
 			t.Fatal(err)
 		}
 	}

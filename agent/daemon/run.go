@@ -69,6 +69,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	}
 
 	// This director cannot tell whether its last advert will arrive, so partners must be able to read its resignation.
+	signaled := time.Now()
 	a.sys.Listeners.ServeOnlyElection()
 	a.sys.Tenure.Stopping()
 
@@ -76,7 +77,7 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	a.sys.Announcer.Leave(context.WithoutCancel(ctx))
 	moved := a.sys.PrepareMove(working, func(string) bool { return true })
 	defer moved()
-	a.endOrSuspendDrains(working)
+	finishDrains := a.endDrains(working, signaled)
 
 	// Hooks stop after the components, so that they receive the shutdown events.
 	stop()
@@ -84,7 +85,8 @@ func (a *Agent) Run(ctx context.Context) (err error) {
 	a.sys.Tenure.Save()
 	stopHooks(nil)
 
-	// However long the hooks take, the drains of a restart need their leases, and the successor has to see them.
+	// However long the hooks take, the drains need their leases, and the successor has to see them.
+	finishDrains()
 	stopDrains(nil)
 	stopAPI(nil)
 

@@ -58,6 +58,8 @@ func (a *Agent) tasks() tasks {
 		{observing, "record who served when", s.Tenure.Run},
 		{observing, "discover real servers", s.Discovery.Run},
 		{observing, "monitor the partners", s.Monitor.Run},
+		{observing, "find the paths to the other members", neverFails(s.Members.Run)},
+		{observing, "copy missed drains", neverFails(s.Maintenance.Run)},
 		{observing, "yield VIPs", s.Yielder.Run},
 		{observing, "confirm moves", s.Probation.Run},
 		{observing, "pick successors", s.Arbiter.Run},

@@ -134,6 +134,7 @@ func instancePath(v spec.VRRPInstance) spec.VRRPInstance {
 	v.TrackInterfaces = nil
 	v.TrackVirtualServers = nil
 	v.TrackPrimaryInterface = nil
+	v.AcceptMode, v.WithoutSSH = new(v.Accepts()), nil
 
 	// Joining a sync group has its own confirmation in stoppedGroup.
 	v.SyncGroup = ""

@@ -57,7 +57,7 @@ func (v *Verifier) tryConflicts(ctx context.Context, name string, added spec.VRR
 	if err := v.AddressConflict(ctx, spec.Desired{VRRPInstances: map[string]spec.VRRPInstance{name: added}}); err != nil {
 		reason := fmt.Sprintf("VRRP instance %q would cause an address conflict: %v; %s; otherwise choose an unused address, "+
 			"or free this one first", name, err, spec.KeepVIPOnServers)
-		return &spec.Regression{RetryFor: siblingWait, Reason: reason}
+		return &spec.Regression{RetryFor: SiblingWait, Reason: reason}
 	}
 	return ctx.Err()
 }
@@ -93,7 +93,7 @@ func (v *Verifier) tryGateways(instance string, running, after spec.Desired) err
 			if hasNATServerIn(running, name, old) && v.levelOf(running, name) != down {
 				why := fmt.Sprintf("it uses nat, and the change removes %s, the gateway of its servers. Add a new gateway first, "+
 					"move the servers' routes to it, and remove the old one in a later apply", old.Addr())
-				return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(name, why)}
+				return &spec.Regression{RetryFor: SiblingWait, Reason: wouldStop(name, why)}
 			}
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/ownership"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
@@ -45,6 +46,7 @@ func newDirector(changes ...spec.Change) *director {
 		Unforwardable:     func(context.Context, spec.Desired) error { return nil },
 		AddressConflict:   func(context.Context, spec.Desired) error { return nil },
 		ForwardsResponses: func(spec.Desired, string) bool { return true },
+		DerivesForwarding: func(d spec.Desired, v *spec.VirtualServer) bool { return recommended.DerivesForwarding(d, v, false) },
 		Forwarding:        func(spec.Family, *spec.IPVSSettings) (bool, bool) { return true, true },
 		Dropped:           func(spec.Desired, string) string { return "" },
 		IsLocal:           func(a netip.Addr) bool { return a == st.VIP(11) },

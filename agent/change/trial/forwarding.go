@@ -62,7 +62,7 @@ func (v *Verifier) tryFirewall(c change) error {
 	if reason == "" || v.Dropped(c.from, c.name) != "" {
 		return nil
 	}
-	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, reason+". Allow that traffic on each director first")}
+	return &spec.Regression{RetryFor: SiblingWait, Reason: wouldStop(c.name, reason+". Allow that traffic on each director first")}
 }
 
 // tryPath rejects a change after which packets take a new path to some servers or to all, and those drop them.
@@ -108,7 +108,7 @@ func (v *Verifier) tryPath(ctx context.Context, c change, passing []netip.AddrPo
 		regression.Starting = true
 	case usesNAT(c.to, c.name, is.AddressFamily()):
 		// The same apply may add the gateway.
-		regression.RetryFor = siblingWait
+		regression.RetryFor = SiblingWait
 	}
 	return regression
 }
@@ -165,7 +165,7 @@ func (v *Verifier) tryPathApartFromVIP(ctx context.Context, c change) error {
 	regression := &spec.Regression{Reason: wouldStop(c.name, err.Error())}
 	if translates {
 		// The same apply may add the gateway.
-		regression.RetryFor = siblingWait
+		regression.RetryFor = SiblingWait
 	}
 	return regression
 }

@@ -186,7 +186,7 @@ func (v *Verifier) trackedServiceFault(ctx context.Context, was, is spec.VRRPIns
 		fault := &spec.Regression{Reason: fmt.Sprintf("it tracks virtual server %q, which is %s", name, upOrDown(up))}
 		if len(d.RealServers[name]) == 0 {
 			fault.Reason += ". Add its real servers in an earlier apply, or list them in depends_on"
-			fault.RetryFor = siblingWait
+			fault.RetryFor = SiblingWait
 		}
 		return fault
 	}

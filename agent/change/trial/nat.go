@@ -6,8 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
-
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -35,14 +33,14 @@ func (v *Verifier) admitSettings(w Write) error {
 		}
 
 		for _, name := range slices.Sorted(maps.Keys(running.VirtualServers)) {
-			if service := running.VirtualServers[name]; recommended.DerivesForwarding(after, &service) {
+			if service := running.VirtualServers[name]; v.DerivesForwarding(after, &service) {
 				continue
 			}
 
 			if usesNAT(eligible(running, name, withBackupServers), name, family) && v.levelOf(running, name) != down {
 				why := fmt.Sprintf("it uses nat, and the change turns IP forwarding off, at the next reboot if not now. Keep "+
 					"sysctls.%s = true, or change or destroy the virtual server in an earlier apply", spec.ForwardingSysctl(family))
-				return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(name, why)}
+				return &spec.Regression{RetryFor: SiblingWait, Reason: wouldStop(name, why)}
 			}
 		}
 	}
@@ -54,7 +52,7 @@ func (v *Verifier) admitSettings(w Write) error {
 func (v *Verifier) tryNAT(c change) error {
 	_, service := c.services()
 	family := service.AddressFamily()
-	if !needsHostForwarding(c.to, c.name, family) || needsHostForwarding(c.from, c.name, family) {
+	if !v.needsHostForwarding(c.to, c.name, family) || v.needsHostForwarding(c.from, c.name, family) {
 		return nil
 	}
 	if v.ForwardsResponses(c.to, c.name) {
@@ -63,12 +61,12 @@ func (v *Verifier) tryNAT(c change) error {
 
 	why := fmt.Sprintf("nat needs IP forwarding, which is off, or will be after a reboot. Set sysctls.%s = true in "+
 		"lvs_ipvs_settings, in an earlier apply or with depends_on", spec.ForwardingSysctl(family))
-	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, why)}
+	return &spec.Regression{RetryFor: SiblingWait, Reason: wouldStop(c.name, why)}
 }
 
-func needsHostForwarding(d spec.Desired, name string, family spec.Family) bool {
+func (v *Verifier) needsHostForwarding(d spec.Desired, name string, family spec.Family) bool {
 	service := d.VirtualServers[name]
-	return usesNAT(d, name, family) && !recommended.DerivesForwarding(d, &service)
+	return usesNAT(d, name, family) && !v.DerivesForwarding(d, &service)
 }
 
 func usesNAT(d spec.Desired, name string, family spec.Family) bool {
@@ -96,7 +94,7 @@ func (v *Verifier) trySource(c change) error {
 		return nil
 	}
 
-	return &spec.Regression{RetryFor: siblingWait, Reason: wouldStop(c.name, problem+": "+spec.FixSourceSeparation)}
+	return &spec.Regression{RetryFor: SiblingWait, Reason: wouldStop(c.name, problem+": "+spec.FixSourceSeparation)}
 }
 
 // tryAhead is the trial of a dry run. Only the active director sees the responses of NAT servers, and it is written

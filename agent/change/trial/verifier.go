@@ -11,8 +11,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// siblingWait is how long a client repeats a rejected write that another resource of the same apply may make safe.
-const siblingWait = 10 * time.Second
+// SiblingWait is how long a client repeats a rejected write that another resource of the same apply may make safe.
+const SiblingWait = 10 * time.Second
 
 // Store keeps the desired state.
 type Store interface {
@@ -71,6 +71,8 @@ type Verifier struct {
 	AddressConflict func(context.Context, spec.Desired) error
 	// Forwarding reports whether the host forwards IP packets of a family now, and whether it would with these settings.
 	Forwarding func(spec.Family, *spec.IPVSSettings) (now, then bool)
+	// DerivesForwarding reports whether the host enables the forwarding for the nat servers of a virtual server by itself.
+	DerivesForwarding func(spec.Desired, *spec.VirtualServer) bool
 	// ForwardsResponses reports whether the host forwards the responses of all nat servers of a virtual server, also after a reboot.
 	ForwardsResponses func(d spec.Desired, service string) bool
 	// Dropped returns how the host's firewall would drop all connections of a virtual server in a state, or "".

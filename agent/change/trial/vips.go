@@ -199,7 +199,7 @@ func strandedRegression(before spec.Desired, name string, plan *staging.Plan) *s
 
 	// If the plans disagree, the apply may be destroying the service right now.
 	if plan.Disputed {
-		regression.RetryFor = siblingWait
+		regression.RetryFor = SiblingWait
 	}
 	return regression
 }

@@ -92,8 +92,8 @@ func IsDown(err error) bool {
 	return down || IsStopped(err) || errors.Is(err, syscall.ECONNREFUSED)
 }
 
-// misleadingError is a failure that a mistake in the check causes as readily as a broken server: a page that has moved or needs a
-// login, or a rejected certificate.
+// misleadingError is a failure that a mistake in the check causes as readily as a broken server: a page that has moved, has been
+// edited or needs a login, or a rejected certificate.
 type misleadingError struct{ error }
 
 // MayMislead reports whether a server that fails in this way has responded, and may well serve its clients.

@@ -44,7 +44,8 @@ func checkBody(ctx context.Context, of spec.HTTPRequest, body io.Reader) error {
 		got := hex.EncodeToString(digest.Sum(nil))
 		want := strings.ToLower(string(of.ExpectedDigest))
 		if got != want {
-			return fmt.Errorf("body digest %s, want %s", got, want)
+			// Any edit of the page changes its digest, whereas a text is expected for what it says.
+			return misleadingError{fmt.Errorf("body digest %s, want %s", got, want)}
 		}
 	}
 	return checkText(of, kept.Bytes())

@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net/http"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -17,6 +18,8 @@ func TestOnlyFailuresThatAWrongCheckExplainsMayMislead(t *testing.T) {
 		return httpProbe{}.checkResponse(t.Context(), request, &http.Response{StatusCode: code, Body: http.NoBody})
 	}
 
+	body := func(of spec.HTTPRequest) error { return checkBody(t.Context(), of, strings.NewReader("down")) }
+
 	for name, tt := range map[string]struct {
 		err  error
 		want bool
@@ -25,6 +28,8 @@ func TestOnlyFailuresThatAWrongCheckExplainsMayMislead(t *testing.T) {
 		"not found":              {status(http.StatusNotFound), true},
 		"unavailable":            {status(http.StatusServiceUnavailable), false},
 		"certificate":            {tlsReason(&tls.CertificateVerificationError{Err: errors.New("unknown authority")}), true},
+		"another digest":         {body(spec.HTTPRequest{ExpectedDigest: "444bcb3a3fcf8389296c49467f27e1d6"}), true},
+		"another text":           {body(spec.HTTPRequest{ExpectedBody: "up"}), false},
 		"refused":                {syscall.ECONNREFUSED, false},
 		"not found, and slow":    {joinErrors([]error{status(http.StatusNotFound), TimeoutError{}}), true},
 		"not found, and refused": {joinErrors([]error{status(http.StatusNotFound), syscall.ECONNREFUSED}), false},

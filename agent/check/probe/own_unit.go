@@ -7,6 +7,18 @@ import (
 	"github.com/godbus/dbus/v5"
 )
 
+// IsShuttingDown reports whether systemd is shutting the host down.
+func (u *Units) IsShuttingDown(ctx context.Context) (bool, error) {
+	conn, err := u.connect(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	var state string
+	err = conn.Object(systemdService, systemdPath).CallWithContext(ctx, busProperties+".Get", 0, systemdManager, "SystemState").Store(&state)
+	return state == "stopping", err
+}
+
 // IsRestarting reports whether systemd is restarting a service whose main process is this one.
 func (u *Units) IsRestarting(ctx context.Context) (bool, error) {
 	conn, err := u.connect(ctx)

@@ -27,8 +27,27 @@ type agentHealth interface {
 	WithdrawDelay() time.Duration
 }
 
-// stopTimeout is the unit's TimeoutStopSec. It covers all of a stop except withdraw_delay.
+// stopTimeout is the unit's TimeoutStopSec. It covers all of a stop except withdraw_delay and the wait for connections.
 const stopTimeout = 30 * time.Second
+
+// extendStopBy returns the message that adds a wait to the time in which the agent has to stop.
+func extendStopBy(wait time.Duration) string {
+	return fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (wait + stopTimeout).Microseconds())
+}
+
+// stopExtender returns daemon.Supervisor.ExtendStop.
+func stopExtender(log *slog.Logger) func(time.Duration) {
+	if os.Getenv("NOTIFY_SOCKET") == "" {
+		return nil
+	}
+	return func(wait time.Duration) { notify(extendStopBy(wait), log) }
+}
+
+func notify(state string, log *slog.Logger) {
+	if _, err := systemd.SdNotify(false, state); err != nil {
+		log.Warn("cannot notify the service manager", "state", state, "error", err)
+	}
+}
 
 // watchdogPeriod returns the time between two messages to a watchdog that waits for an interval at most. In an upgrade, the
 // last message of one process and the first of the next one may be two periods apart.
@@ -42,15 +61,9 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 		return
 	}
 
-	notify := func(state string) {
-		if _, err := systemd.SdNotify(false, state); err != nil {
-			log.Warn("cannot notify the service manager", "state", state, "error", err)
-		}
-	}
-
 	select {
 	case <-a.Started():
-		notify(systemd.SdNotifyReady)
+		notify(systemd.SdNotifyReady, log)
 	case <-ctx.Done():
 		return
 	}
@@ -61,9 +74,9 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 		why := context.Cause(ctx)
 		serviceContinues := errors.Is(why, daemon.ErrRestored) || errors.Is(why, daemon.ErrHandedOver)
 		if !serviceContinues {
-			notify(systemd.SdNotifyStopping)
+			notify(systemd.SdNotifyStopping, log)
 			if delay := a.WithdrawDelay(); delay > 0 {
-				notify(fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", (delay + stopTimeout).Microseconds()))
+				notify(extendStopBy(delay), log)
 			}
 		}
 	}()
@@ -79,7 +92,7 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 
 	for last := ""; ; {
 		if line := strings.ReplaceAll(strings.Join(a.Warnings(), "; "), "\n", " "); line != last {
-			notify("STATUS=" + line)
+			notify("STATUS="+line, log)
 			last = line
 		}
 
@@ -91,7 +104,7 @@ func notifyManager(ctx context.Context, a agentHealth, log *slog.Logger) {
 
 		if interval > 0 {
 			a.Alive() // blocks if the agent hangs, and the service manager then restarts it
-			notify(systemd.SdNotifyWatchdog)
+			notify(systemd.SdNotifyWatchdog, log)
 		}
 	}
 }

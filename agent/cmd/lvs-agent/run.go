@@ -6,8 +6,10 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"os/signal"
 	"runtime"
 	"sync"
+	"syscall"
 
 	"github.com/coreos/go-systemd/v22/journal"
 	"github.com/spf13/cobra"
@@ -138,6 +140,7 @@ func runOne(
 	var notifying sync.WaitGroup
 	notifying.Go(func() { notifyManager(ctx, a, log) })
 	a.Upgradable(next, func(pid int) { notifyOfSuccessor(pid, log) })
+	a.SupervisedBy(daemon.Supervisor{ExtendStop: stopExtender(log), Hurry: secondSignal(ctx)})
 	notifying.Go(func() { upgradeOnSignal(ctx, a, requests) })
 
 	stopReloads := serveReloads(ctx, a, reload, log)
@@ -150,6 +153,18 @@ func runOne(
 	}()
 
 	return a.Run(ctx)
+}
+
+// secondSignal returns a channel that is closed by a signal to stop which arrives after the context is done.
+func secondSignal(first context.Context) <-chan struct{} {
+	second := make(chan struct{})
+	context.AfterFunc(first, func() {
+		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+		defer stop()
+		<-ctx.Done()
+		close(second)
+	})
+	return second
 }
 
 func load(cmd *cobra.Command, file string, dev bool, listen string) (config.Config, error) {

@@ -41,6 +41,7 @@ func (a *Admitter) NewVerifier(flush func(context.Context)) *trial.Verifier {
 		AddressConflict:   a.Host.AddressConflict,
 		IsLocal:           a.Host.IsLocal,
 		Forwarding:        a.forwarding,
+		DerivesForwarding: a.DerivesForwarding,
 		ForwardsResponses: a.forwardsResponses,
 		Dropped:           a.dropped,
 		Log:               a.Log,
@@ -99,6 +100,10 @@ func (s flushingStore) Update(decide func(spec.Desired) ([]spec.Change, error)) 
 // Admit decides about a write before it is stored: first for the services that it affects, then for BGP.
 func (a *Admitter) Admit(ctx context.Context, w trial.Write) (trial.Admission, error) {
 	if err := a.checkKeepalived(w); err != nil {
+		return trial.Admission{}, err
+	}
+
+	if err := a.checkIPv6NAT(w); err != nil {
 		return trial.Admission{}, err
 	}
 
@@ -201,7 +206,7 @@ func (a *Admitter) dropped(d spec.Desired, service string) string {
 	}
 
 	v := d.VirtualServers[service]
-	if v.SourceNAT != nil {
+	if v.SourceNAT != nil || !director.Tracks && a.willDeriveConntrack(d) {
 		director.Tracks = true
 		director.Translates = true
 	}
@@ -211,6 +216,12 @@ func (a *Admitter) dropped(d spec.Desired, service string) string {
 		return drop.Reason
 	}
 	return ""
+}
+
+func (a *Admitter) willDeriveConntrack(d spec.Desired) bool {
+	isConfigured := d.IPVSSettings != nil && d.IPVSSettings.Sysctls != nil && d.IPVSSettings.Sysctls.Conntrack != nil
+	needs, obstacle := a.FirewallNeedsConntrack(d)
+	return needs && obstacle == "" && !isConfigured
 }
 
 // prepareVIPMove delays a write that moves a VIP without the readiness gate, until the directors share their newest connections.

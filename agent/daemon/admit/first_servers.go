@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
@@ -15,7 +16,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// This file finds why a service cannot forward to its first real servers. No client can lose anything yet, so it only warns.
+// This file finds why a service cannot forward to its first real servers. No client can lose anything yet, so it mostly warns.
 
 const (
 	// probedServers is how many servers of one write are probed.
@@ -80,11 +81,41 @@ func (a *Admitter) FirstServerWarnings(ctx context.Context, name string) spec.Wa
 	return all
 }
 
+// checkIPv6NAT rejects the first nat servers of a recommended IPv6 service if nothing enables forwarding, because the service could
+// never work. A dry run is exempt: the plan may not have come to the IPVS settings yet.
+func (a *Admitter) checkIPv6NAT(w trial.Write) error {
+	addsServers := !w.Deletes && (w.Kind == spec.KindRealServer || w.Kind == spec.KindRealServerGroup)
+	if !addsServers || !w.Verify || w.DryRun || !a.Host.Forwards {
+		return nil
+	}
+
+	name, _, _ := strings.Cut(w.Key, "/")
+	before := a.Store.Desired()
+	service := before.VirtualServers[name]
+	needsHost := service.Recommended && service.AddressFamily() == spec.IPv6 && !a.DerivesForwarding(before, &service)
+	if !needsHost || len(before.RealServers[name]) > 0 {
+		return nil
+	}
+
+	after, err := w.Preview(before)
+	if err != nil {
+		return err
+	}
+	for _, server := range recommended.NATServers(after, name) {
+		if !a.Host.IsLocal(server) && !a.willForward(after, &service, server) {
+			return &spec.Regression{RetryFor: trial.SiblingWait, Reason: fmt.Sprintf("virtual server %s could serve no client: its nat "+
+				"servers need IPv6 forwarding, which is off, or will be after a reboot. Set sysctls = { ipv6_forward = true } in "+
+				"lvs_ipvs_settings", name)}
+		}
+	}
+	return nil
+}
+
 // willForward reports whether the host forwards the responses of a server, or recently requested settings enable that.
 func (a *Admitter) willForward(d spec.Desired, service *spec.VirtualServer, server netip.Addr) bool {
 	family := service.AddressFamily()
 	forwards := a.ForwardingFrom(d)(server) == system.ForwardingOn
-	if forwards && recommended.DerivesForwarding(d, service) {
+	if forwards && a.DerivesForwarding(d, service) {
 		return true
 	}
 

@@ -34,7 +34,7 @@ type Applier struct {
 	wake, factsInDoubt chan struct{}
 
 	running atomic.Pointer[runningState]
-	// sources is nil while no service has source NAT.
+	// sources is nil while no connection has a conntrack entry.
 	sources atomic.Pointer[natSources]
 	started atomic.Bool
 	// sharesTable is the last result of Balancer.MayShareTable.

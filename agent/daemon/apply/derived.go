@@ -33,6 +33,8 @@ func (a *Applier) Derived() recommended.Values { return a.running.Load().values 
 func (a *Applier) ReviewFacts() { goroutine.Wake(a.factsInDoubt) }
 
 func (a *Applier) followFacts(ctx context.Context) {
+	a.followConntrack()
+
 	running := a.running.Load()
 	if hasRecommended(running.Desired) && !reflect.DeepEqual(running.facts, a.sys.Facts(running.Desired)) {
 		_ = a.apply(ctx, dirty{facts: true}, false) // the components log their failures and retry
@@ -54,9 +56,10 @@ func rederived(before, after derivedState) dirty {
 		}
 	}
 
-	// on_failure also depends on the sysctls. Any other value changes only with its virtual server, or when everything is dirty.
+	// on_failure also depends on the sysctls, and follow on the instances and the host. Any other value changes only with its
+	// virtual server, or when everything is dirty.
 	for name, v := range after.VirtualServers {
-		if was, existed := before.VirtualServers[name]; existed && was.OnFailure != v.OnFailure {
+		if was, existed := before.VirtualServers[name]; existed && (was.OnFailure != v.OnFailure || was.Follow != v.Follow) {
 			changed.services[name] = true
 		}
 	}
@@ -71,7 +74,8 @@ type sysctlNeeds struct {
 }
 
 // update takes in some virtual servers or, without names, all. It reports whether the sysctls have to change.
-func (n *sysctlNeeds) update(d spec.Desired, routes recommended.Routes, changed []string) (differs bool) {
+func (n *sysctlNeeds) update(s *system.System, d spec.Desired, changed []string) (differs bool) {
+	routes := s.Routes(d)
 	survey := recommended.SurveyOf(d)
 	differs = survey != n.survey
 
@@ -83,9 +87,9 @@ func (n *sysctlNeeds) update(d spec.Desired, routes recommended.Routes, changed 
 	}
 	n.survey = survey
 
-	for _, s := range recommended.InterfaceSysctls(d, routes) {
-		differs = differs || !known[s.Name]
-		n.interfaces[s.Name] = true
+	for _, sysctl := range recommended.InterfaceSysctls(d, routes, s.Settings.HasForceForwarding()) {
+		differs = differs || !known[sysctl.Name]
+		n.interfaces[sysctl.Name] = true
 	}
 	return differs
 }

@@ -3,13 +3,10 @@ package apply
 import (
 	"context"
 	"errors"
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
-	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -112,7 +109,7 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 	// The rules and the sysctls come first: without its marks, a service's clients would reach the director's own sockets.
 	translated := s.Rules.Translates()
 	err := errors.Join(s.Rules.Set(d, changed...), s.Host.Links.AdmitServices(d))
-	if needsSysctls := a.sysctls.update(d, s.Routes(d), changed); needsSysctls || s.Rules.Translates() != translated {
+	if needsSysctls := a.sysctls.update(s, d, changed); needsSysctls || s.Rules.Translates() != translated {
 		a.syncSysctls()
 	}
 
@@ -171,48 +168,4 @@ func (a *Applier) noteFollowers() {
 		a.following = f
 		a.sys.Wake(system.FollowersChanged)
 	}
-}
-
-// natSources finds the source NAT addresses of some services.
-type natSources struct {
-	services map[string]spec.VirtualServer
-	index    func() connsync.Sources
-}
-
-// setSources updates the source NAT addresses. Their index is built when the next sync message needs it.
-func (a *Applier) setSources(d spec.Desired, changed ...string) {
-	before := a.sources.Load()
-	if !a.sys.Rules.Translates() {
-		a.sources.Store(nil)
-		return
-	}
-
-	a.sources.Store(&natSources{d.VirtualServers, sync.OnceValue(func() connsync.Sources { return connsync.SourcesOf(d) })})
-
-	if len(changed) == 0 {
-		changed = d.SourceNATServices()
-	}
-	gainsSource := func(name string) bool { return hasNewSource(before.services[name], d.VirtualServers[name]) }
-	if before == nil || slices.ContainsFunc(changed, gainsSource) {
-		a.sys.Learner.Refetch()
-	}
-}
-
-// hasNewSource reports whether a virtual server applies source NAT with another address, or to other connections, than before.
-func hasNewSource(was, is spec.VirtualServer) bool {
-	if is.SourceNAT == nil {
-		return false
-	}
-
-	return was.SourceAddress() != is.SourceAddress() ||
-		was.Endpoint() != is.Endpoint() ||
-		!slices.Equal(was.Ports(), is.Ports())
-}
-
-// Sources returns the running source NAT addresses, or nil.
-func (a *Applier) Sources() connsync.Sources {
-	if sources := a.sources.Load(); sources != nil {
-		return sources.index()
-	}
-	return nil
 }

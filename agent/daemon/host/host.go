@@ -170,6 +170,8 @@ type Links interface {
 	bgp.Routes
 	// AdmitServices exempts the ports of the virtual servers from the PacketFilter.
 	AdmitServices(spec.Desired) error
+	// CannotFilter reports whether the kernel has rejected the table of the PacketFilter. It does not block.
+	CannotFilter() bool
 	// SuspendRenewal leaves the renewal of address lifetimes to the next agent.
 	SuspendRenewal() (resume func())
 	// Check reports why this host cannot have the instance. Interfaces and addresses that stored instances use may be
@@ -201,15 +203,15 @@ func LinkLedgers(s *store.Store) link.Ledgers {
 	}
 }
 
-// WatchFirewall returns a watch of the host's firewall.
-func (h *Host) WatchFirewall(log *slog.Logger) *flows.Watch {
+// WatchFirewall returns a watch of the host's firewall. It calls changed when a query has found other rules.
+func (h *Host) WatchFirewall(changed func(), log *slog.Logger) *flows.Watch {
 	if h.simulatedFirewall != nil {
 		return h.simulatedFirewall
 	}
 	if !h.Netfilter {
 		return &flows.Watch{Rules: func() *firewall.Host { return nil }}
 	}
-	cache := &firewall.Cache{Run: sandbox.SystemOutput, Log: log}
+	cache := &firewall.Cache{Run: sandbox.SystemOutput, Changed: changed, Log: log}
 	return &flows.Watch{Rules: cache.Rules, Host: func() (flows.Director, error) {
 		interfaces, err := h.Interfaces()
 		routes, errRoutes := h.firewallRoutes.Read()

@@ -39,7 +39,7 @@ func copyingWarnings(state connsync.State) (all spec.Warnings) {
 	if state.ConntrackError != nil {
 		all = append(all, spec.Warning{
 			Code: spec.WarningSyncBlocked, Object: spec.Subject{Name: "conntrack"},
-			Message: "cannot copy source NAT ports, so a failover would break open connections: " + state.ConntrackError.Error(),
+			Message: "cannot copy conntrack entries, so a failover would break open connections: " + state.ConntrackError.Error(),
 			Fix:     "raise net.netfilter.nf_conntrack_max if the table is full, and check that the module nf_conntrack_netlink can load",
 		})
 	}

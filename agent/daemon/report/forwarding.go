@@ -154,7 +154,7 @@ func (v *serviceView) pathOf(name string) spec.Answer {
 func (v *serviceView) forwardsResponses(name string) bool {
 	service, servers := v.running.VirtualServers[name], recommended.NATServers(v.running, name)
 	if len(servers) == 0 {
-		return recommended.DerivesForwarding(v.running, &service) || v.Settings.Forwards(service.AddressFamily())
+		return v.DerivesForwarding(v.running, &service) || v.Settings.Forwards(service.AddressFamily())
 	}
 	return slices.ContainsFunc(servers, v.forwardsFrom)
 }

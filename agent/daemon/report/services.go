@@ -57,7 +57,7 @@ func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.Vir
 	v.addFTPProblem(name, &s)
 	v.addUnanswered(name, &s)
 	if !v.bypassed() {
-		warn(&s, v.stored.LoopWarnings(name, v.host.Addresses)...)
+		warn(&s, v.running.LoopWarnings(name, v.host.Addresses)...)
 	}
 
 	s.Derived = v.Derived().Services[name]
@@ -98,12 +98,18 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 			continue
 		}
 
+		key := spec.ServerKey{VirtualServer: name, Address: address}
+		if decided := v.Maintenance.DecidedForAll(key, status.Drain != nil); !decided.IsZero() {
+			status.DrainDecided = decided
+			s.RealServers[server] = status
+		}
+
 		config, isConfigured := v.running.RealServers[name][address]
 		if isConfigured && service.Resolve(config).HealthCheck == nil {
 			status.Unconfirmed = status.Healthy && !confirmed()[address]
 			s.RealServers[server] = status
 		}
-		if facts, ok := v.Checker.Facts(spec.ServerKey{VirtualServer: name, Address: address}); ok {
+		if facts, ok := v.Checker.Facts(key); ok {
 			status.Check = new(facts)
 			status.CheckPhase = facts.Phase
 			status.Standby = facts.Standby && !status.Healthy

@@ -3,7 +3,6 @@ package report
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
@@ -15,7 +14,7 @@ func (r *Reporter) unforwarded(derived []spec.DerivedSysctl) []spec.UnforwardedS
 	d := r.Running()
 	forwardingFrom := r.ForwardingFrom(d)
 	cannotEnable := slices.ContainsFunc(derived, func(s spec.DerivedSysctl) bool {
-		return strings.HasSuffix(s.Name, "."+recommended.Forwarding) && s.LeftOut != ""
+		return recommended.IsForwardingSysctl(s.Name) && s.LeftOut != ""
 	})
 
 	first := map[spec.Family]spec.UnforwardedServer{}
@@ -23,7 +22,7 @@ func (r *Reporter) unforwarded(derived []spec.DerivedSysctl) []spec.UnforwardedS
 		service := d.VirtualServers[name]
 
 		// The agent repairs what it derives, so the operator has nothing to fix.
-		if recommended.DerivesForwarding(d, &service) && !cannotEnable {
+		if r.DerivesForwarding(d, &service) && !cannotEnable {
 			continue
 		}
 

@@ -1,6 +1,8 @@
 package system
 
 import (
+	"net/netip"
+
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -19,7 +21,12 @@ func (s *System) HasKubeProxy() bool {
 
 // Facts returns the present facts. It does not block.
 func (s *System) Facts(d spec.Desired) recommended.Facts {
-	facts := recommended.Facts{HasPartners: len(s.Partners.Known()) > 0, CanDrain: s.Host.Detours != nil}
+	facts := recommended.Facts{
+		HasPartners:  len(s.Partners.Known()) > 0,
+		CanDrain:     s.Host.Detours != nil,
+		CannotFilter: s.Host.Links.CannotFilter(),
+		ReachedApart: s.Members.ReachedApart(d),
+	}
 
 	// The remaining facts cost system calls, and few configurations depend on them.
 	for _, v := range d.VirtualServers {
@@ -30,12 +37,19 @@ func (s *System) Facts(d spec.Desired) recommended.Facts {
 			break
 		}
 	}
+
+	probesOtherHost := false
 	for _, script := range d.CheckScripts {
-		if script.OtherHosts() != nil {
-			interfaces, _ := s.Host.Interfaces() // the status logs the error
-			facts.Addresses = d.OwnAddresses(interfaces)
-			break
-		}
+		probesOtherHost = probesOtherHost || script.OtherHosts() != nil
+	}
+	if mayBeServer := len(d.VirtualServers) > 0 && len(d.VRRPInstances) > 0; mayBeServer || probesOtherHost {
+		facts.Addresses = s.ownAddresses(d)
+		facts.SharesIPVS = mayBeServer && s.Balancer.SharesTable()
 	}
 	return facts
+}
+
+func (s *System) ownAddresses(d spec.Desired) []netip.Addr {
+	interfaces, _ := s.Host.Interfaces() // the status logs the error
+	return d.OwnAddresses(interfaces)
 }

@@ -29,13 +29,16 @@ func (s *System) Routes(d spec.Desired) recommended.Routes { return recommended.
 // ForwardingFrom returns the rule for a configuration. It reads each interface once, so it serves one pass of one goroutine.
 func (s *System) ForwardingFrom(d spec.Desired) func(server netip.Addr) Forwarding {
 	routes := sync.OnceValue(func() recommended.Routes { return s.Routes(d) })
-	derived := sync.OnceValue(func() []spec.DerivedSysctl { return recommended.InterfaceSysctls(d, routes()) })
-	isDerived := func(iface string) bool {
-		name := recommended.InterfaceSysctl(iface, recommended.Forwarding)
-		return slices.ContainsFunc(derived(), func(s spec.DerivedSysctl) bool { return s.Name == name })
-	}
+	derived := sync.OnceValue(func() []spec.DerivedSysctl {
+		return recommended.InterfaceSysctls(d, routes(), s.Settings.HasForceForwarding())
+	})
 
 	judge := func(family spec.Family, interfaces []string) Forwarding {
+		isDerived := func(iface string) bool {
+			name := recommended.ForwardingSysctl(family, iface)
+			return slices.ContainsFunc(derived(), func(s spec.DerivedSysctl) bool { return s.Name == name })
+		}
+
 		switch {
 		case !s.Settings.ForwardsFrom(family, interfaces):
 			return ForwardingOff
@@ -68,7 +71,12 @@ func (s *System) ForwardingFrom(d spec.Desired) func(server netip.Addr) Forwardi
 // InterfaceSysctls implements ipvssettings.Config.InterfaceSysctls.
 func (s *System) InterfaceSysctls() []spec.DerivedSysctl {
 	d := s.Running()
-	return recommended.InterfaceSysctls(d, s.Routes(d))
+	return recommended.InterfaceSysctls(d, s.Routes(d), s.Settings.HasForceForwarding())
+}
+
+// DerivesForwarding is that of package recommended, on this host.
+func (s *System) DerivesForwarding(d spec.Desired, v *spec.VirtualServer) bool {
+	return recommended.DerivesForwarding(d, v, s.Settings.HasForceForwarding())
 }
 
 // Translates implements ipvssettings.Config.Translates.

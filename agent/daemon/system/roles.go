@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ipvssettings"
@@ -30,6 +31,25 @@ func (s *System) SetRoles(active map[string]bool) {
 	if len(services) > 0 {
 		s.Learner.AwaitRestored(ctx)
 	}
+}
+
+// stragglerTime is how long neighbors may still send packets to a former holder.
+const stragglerTime = time.Second
+
+// FollowersLinger implements vrrp.Config.RoleLinger. A drain keeps the VIPs local, so without its services this director would refuse
+// the connections that still arrive. One that is a real server accepts them itself, and must not balance those of its successor.
+func (s *System) FollowersLinger(instance string) time.Duration {
+	d := s.Running()
+	if d.VRRPInstances[instance].DrainTimeout == nil {
+		return 0
+	}
+
+	followers := d.Followers(instance)
+	isServer := func(service string) bool { return d.ForwardsTo(service, s.ownAddresses(d)) }
+	if len(followers) == 0 || slices.ContainsFunc(followers, isServer) {
+		return 0
+	}
+	return stragglerTime
 }
 
 // Followers returns the state of the virtual servers that follow VRRP instances.

@@ -20,12 +20,14 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance/ruleset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/bgp"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/discovery"
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/maintenance"
 	"github.com/lvs-director/terraform-provider-lvs/agent/change/trial"
 	"github.com/lvs-director/terraform-provider-lvs/agent/check"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/shutdownunit"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/defaultroute"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/lineage"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/members"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/reach"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/stranger"
@@ -118,12 +120,14 @@ type Evidence struct {
 	Lineage     *lineage.Tracker
 	Tenure      *tenure.Recorder
 	Firewall    *flows.Watch
+	Members     *members.Watcher
 }
 
 // Decisions has the components that accept a change, or decide a move and follow it up.
 type Decisions struct {
-	Verifier  *trial.Verifier
-	Discovery *discovery.Discoverer
+	Verifier    *trial.Verifier
+	Discovery   *discovery.Discoverer
+	Maintenance *maintenance.Copier
 
 	Gate       *readiness.Gate
 	Yielder    *readiness.Yielder

@@ -16,6 +16,10 @@ const (
 	SyncDaemonsChanged
 	SysctlNeedChanged
 	SettingsPassed
+	FirewallChanged
+	ConntrackChanged
+	MembersChanged
+	DrainDecided
 	Reloaded
 	PartnersChanged
 	HandoverFailed
@@ -62,14 +66,18 @@ var wakeups = [causeCount][]sleeper{
 	StateApplied:       {witnessRound},                                                   // any object: the witness may have new endpoints
 	SettingsApplied:    {settings},                                                       // all objects: anycast addresses need sysctls
 	ServicesApplied:    {relayEndpoints, derivedProbes},                                  // an instance may have gained a port to probe, or a service its first server
-	InstancesApplied:   {presenceChecks, tenureRecord, trackerRanking},                   // the VIPs may differ, and a new yield_on has to end a current outage
+	InstancesApplied:   {presenceChecks, tenureRecord, trackerRanking, memberPaths},      // the VIPs may differ, and a new yield_on has to end a current outage
 	FollowersChanged:   {settings},                                                       // backup_only depends on the services that follow an instance
 	SyncNeedChanged:    {settings},                                                       // derived sync needs its daemons, or no longer does
 	SyncDaemonsChanged: {derivedSync, snapshotCache},                                     // they have started, or have given way
 	SysctlNeedChanged:  {settings},                                                       // recommended services need other sysctls, or other programs' services are known
 	SettingsPassed:     {derivedValues},                                                  // on_failure depends on a sysctl
+	FirewallChanged:    {settings},                                                       // it may need conntrack now
+	ConntrackChanged:   {nftablesRules},                                                  // direct services need other rules beside it
+	MembersChanged:     {derivedValues},                                                  // the link of the adverts may be the only one that the partners need
+	DrainDecided:       {drainCopier},                                                    // a partner may have missed the request
 	Reloaded:           {witnessRound, relayDoubt, settings, derivedSync, derivedValues}, // new credentials may let two holders without adverts read each other
-	PartnersChanged:    {relayDoubt, arbiter, witnessRound, settings, derivedSync, derivedValues},
+	PartnersChanged:    {relayDoubt, arbiter, witnessRound, settings, derivedSync, derivedValues, memberPaths, drainCopier},
 	HandoverFailed:     {balancer}, // the new agent may have begun to change the table
 
 	// Health changes.
@@ -82,10 +90,10 @@ var wakeups = [causeCount][]sleeper{
 	LeaderElected:         {lineagePrompt}, // a Patroni member here holds the leader lock
 
 	// VRRP and BGP change.
-	InstanceChanged:   {settings, presenceChecks, witnessRound, neighborRound},
-	InstanceElected:   {yielder, lineageReview, syncGrace}, // the VIPs may have come to the wrong director, or a silent one is back
-	PriorityChanged:   {snapshotCache, yielder},            // a director that has failed over does not preempt
-	PreemptionAwaited: {gate, neighborRound, derivedSync},  // the link may just have returned
+	InstanceChanged:   {settings, presenceChecks, witnessRound, neighborRound, derivedValues}, // the host may just have got its address
+	InstanceElected:   {yielder, lineageReview, syncGrace},                                    // the VIPs may have come to the wrong director, or a silent one is back
+	PriorityChanged:   {snapshotCache, yielder},                                               // a director that has failed over does not preempt
+	PreemptionAwaited: {gate, neighborRound, derivedSync},                                     // the link may just have returned
 	SuccessionChanged: {arbiter},
 	AdvertsInDoubt:    {relayDoubt, neighborRound},
 	SessionChanged:    {announcer},
@@ -106,7 +114,7 @@ var wakeups = [causeCount][]sleeper{
 	PlacementEvent: {rulingLog},
 
 	// A partner asks, or has been read.
-	ReviewRequested:   {yielderRecheck, lineageReview, leaderChecks},
+	ReviewRequested:   {yielderRecheck, lineageReview, leaderChecks, drainCopier},
 	ElectionPrompted:  {relayPrompt},
 	ChangeMayBeMissed: {yielderRecheck},
 }
@@ -140,6 +148,9 @@ const (
 	relayPrompt
 	relayEndpoints
 	rulingLog
+	nftablesRules
+	memberPaths
+	drainCopier
 )
 
 // Wake wakes the components that a cause concerns. It does not wait for them, so the caller may hold any lock but theirs.
@@ -206,6 +217,12 @@ func (s *System) wakeOne(which sleeper, services []string) {
 		s.Relay.Prompt()
 	case relayEndpoints:
 		s.Relay.Reconfigured()
+	case nftablesRules:
+		s.Rules.Trigger()
+	case memberPaths:
+		s.Members.Trigger()
+	case drainCopier:
+		s.Maintenance.Trigger()
 	case rulingLog:
 		goroutine.Wake(s.PlacementEvents())
 	}

@@ -93,9 +93,8 @@ type Coordinator struct {
 	mu        longlock.Mutex
 	routers   map[RouterID]*router
 	instances map[string]spec.VRRPInstance
-	// stopping is set by Stop and Suspend, and restarting only by the latter.
-	stopping, restarting bool
-	sample               sample
+	ending    ending
+	sample    sample
 	// saved is what the ledger was last given.
 	saved []Record
 }

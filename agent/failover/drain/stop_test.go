@@ -1,6 +1,8 @@
 package drain
 
 import (
+	"context"
+	"net/netip"
 	"testing"
 	"time"
 
@@ -39,4 +41,44 @@ func TestARestartResetsWhatMustNotDrain(t *testing.T) {
 		c.move(c.b)
 		c.a.want(spec.VIPDrainAborted, openConnections, reasonStopping)
 	})
+}
+
+func TestAStopWaitsOnlyWhileConnectionsCanFinish(t *testing.T) {
+	const limit = time.Minute
+	closeAll := func(c *cluster) { time.AfterFunc(10*time.Second, func() { c.with(func() { c.a.open = 0 }) }) }
+
+	for name, tt := range map[string]struct {
+		leave        func(*cluster)
+		mayBeResumed bool
+		// waits is rounded to 10 s.
+		waits  time.Duration
+		resets int
+	}{
+		"they finish":             {leave: func(c *cluster) { c.move(c.b); closeAll(c) }, waits: 10 * time.Second},
+		"they outlast the limit":  {leave: func(c *cluster) { c.move(c.b) }, waits: limit, resets: openConnections},
+		"another agent may start": {leave: func(c *cluster) { c.move(c.b) }, mayBeResumed: true, waits: limit},
+		"nobody takes over":       {leave: func(c *cluster) { c.a.leave(netip.Addr{}) }},
+		"nobody passes packets on": {leave: func(c *cluster) {
+			c.with(func() { c.b.unreadable = true })
+			c.move(c.b)
+		}, mayBeResumed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, time.Hour, func(c *cluster) {
+				c.a.Finish()
+				tt.leave(c)
+
+				began := time.Now()
+				ctx, cancel := context.WithTimeout(c.Context(), limit)
+				defer cancel()
+				c.a.AwaitConnections(ctx, func(string) bool { return tt.mayBeResumed })
+
+				c.with(func() {
+					if waited := time.Since(began).Round(10 * time.Second); waited != tt.waits || c.a.notified != tt.resets {
+						c.Errorf("it has waited %s and reset %d connections, want %s and %d", waited, c.a.notified, tt.waits, tt.resets)
+					}
+				})
+			})
+		})
+	}
 }

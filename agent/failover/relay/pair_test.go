@@ -148,7 +148,7 @@ func newDirector(t *testing.T, network vrrp.Network, host byte, priority int) *d
 	}
 
 	d := &director{links: links, mac: net.HardwareAddr{2, 0, 0, 0, 0, host}, instance: spec.VRRPInstance{
-		Version: spec.VRRPv3, VirtualRouterID: 51, Interface: "eth0", Priority: priority, Preempt: true, AcceptMode: true,
+		Version: spec.VRRPv3, VirtualRouterID: 51, Interface: "eth0", Priority: priority, Preempt: true, AcceptMode: new(true),
 		AdvertisementInterval: spec.Duration(time.Second), VirtualAddresses: []netip.Prefix{netip.MustParsePrefix("192.0.2.100/24")},
 	}}
 	d.faults.Store(&faults{})

@@ -22,7 +22,7 @@ const requireVIPDescription = "Whether a server must also respond on the VIP, re
 
 // The attribute differs only in the default of require_vip, because a real server does not know whether its service is recommended.
 var (
-	OfService = newObject(attribute.DerivedBool(requireVIPDescription + " If unset, `recommended` derives a more lenient probe."))
+	OfService = newObject(attribute.DerivedBool(false, requireVIPDescription+" If unset, `recommended` derives a more lenient probe."))
 	OfServer  = newObject(attribute.Bool(false, requireVIPDescription))
 )
 

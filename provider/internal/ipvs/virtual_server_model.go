@@ -294,10 +294,10 @@ func virtualServerSchema(ctx context.Context) schema.Schema {
 			"follow": schema.StringAttribute{
 				Optional: true,
 				MarkdownDescription: "Name of a VRRP instance. The service is programmed into a director's IPVS table " +
-					"only while that director is active in the instance. Use it when the directors are also real servers " +
-					"with `dr` or `tunnel` forwarding, where a backup would otherwise forward connections back to the " +
-					"active director. The instance must exist on every director of the service. If unset, the service is " +
-					"always programmed.",
+					"only while that director is active in the instance. That keeps a backup which is also a `dr` or `tunnel` " +
+					"server from forwarding connections back to the active director. The instance must exist on every director " +
+					"of the service. If unset, the service is always programmed, unless `recommended` " +
+					"[derives it](../guides/ipvs.md#directors-as-real-servers) on such a director.",
 			},
 			"notify": notify.Attribute("the virtual server and its real servers", spec.VirtualServerStates(),
 				"How the program receives the notification. `event` passes it as JSON on standard input. The keepalived "+
