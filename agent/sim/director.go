@@ -77,6 +77,8 @@ type director struct {
 	// queuedSYNs have arrived since the director was paused. world.forwarding guards them.
 	paused     atomic.Bool
 	queuedSYNs []*connection
+	// losesEth1 takes the carrier from that interface.
+	losesEth1 atomic.Bool
 	// rules is nil without a firewall.
 	rules atomic.Pointer[firewall.Host]
 }

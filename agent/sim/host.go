@@ -137,7 +137,13 @@ func (h *host) Settings() agenthost.Settings {
 	return agenthost.Settings{IPVS: h.kernel.settings, Machine: h.kernel.sysctls, BootID: h.bootID}
 }
 
-func (*host) InterfaceTo(netip.Addr) string { return "" }
+// InterfaceTo knows only the routes to the APIs, which have loopback addresses but share the faults of the LAN.
+func (*host) InterfaceTo(to netip.Addr) string {
+	if to.IsLoopback() {
+		return lan
+	}
+	return ""
+}
 
 func (*host) RouteRank(netip.Addr) (bits, metric int) { return 0, 0 }
 

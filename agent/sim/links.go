@@ -24,8 +24,8 @@ type links struct {
 
 	mu sync.Mutex
 	// virtual has the interfaces of virtual_mac, by name.
-	virtual          map[string]spec.VirtualLink
-	anycast, dropped []netip.Addr
+	virtual                      map[string]spec.VirtualLink
+	anycast, dropped, withoutSSH []netip.Addr
 	// admitted is the last argument of AdmitServices.
 	admitted spec.Desired
 }
@@ -86,7 +86,7 @@ func (l *links) drops(protocol spec.Protocol, to netip.AddrPort) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !slices.Contains(l.dropped, to.Addr()) {
-		return false
+		return to.Port() == spec.SSHPort && slices.Contains(l.withoutSSH, to.Addr())
 	}
 
 	_, isBalanced := l.admitted.IndexServices().Find(protocol, to)
@@ -96,7 +96,7 @@ func (l *links) drops(protocol spec.Protocol, to netip.AddrPort) bool {
 // Carrier replaces link.Memory's failures, with which an interface would also reject addresses.
 func (l *links) Carrier(iface string) (int, error) {
 	index, err := l.Memory.Carrier(iface)
-	if iface == "down0" || l.host.director.has(edit.Unplug) {
+	if iface == "down0" || iface == "eth1" && l.host.director.losesEth1.Load() || l.host.director.has(edit.Unplug) {
 		err = fmt.Errorf("%s has no carrier", iface)
 	}
 	return index, err
@@ -145,10 +145,10 @@ func (l *links) SetLocal(addresses []netip.Addr) (added []netip.Addr, err error)
 	return nil, nil
 }
 
-func (l *links) DropPacketsTo(addresses []netip.Addr) error {
+func (l *links) DropPacketsTo(addresses, withoutSSH []netip.Addr) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.dropped = slices.Clone(addresses)
+	l.dropped, l.withoutSSH = slices.Clone(addresses), slices.Clone(withoutSSH)
 	return nil
 }
 

@@ -73,7 +73,7 @@ func startDeriver(t *testing.T, n *Network, name string) *deriver {
 		Gone:  func(context.Context, []spec.ServerKey, bool) []spec.ServerKey { return nil },
 		Table: d.All(), Conntrack: d.Host, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
 		Servers:  func() connsync.Servers { return connsync.ServersOf(desired) },
-		Sources:  func() connsync.Sources { return connsync.SourcesOf(desired) },
+		Sources:  func() connsync.Sources { return connsync.SourcesOf(desired, false) },
 		Remote:   func() []netip.AddrPort { return nil },
 		Prepared: func(context.Context) bool { return true },
 	})

@@ -47,8 +47,10 @@ func startLearner(t *testing.T, h *Host) *connsync.Learner {
 		Host: h, Partners: noPartners{}, Daemons: func() (bool, string) { return true, "" },
 		Gone:  func(context.Context, []spec.ServerKey, bool) []spec.ServerKey { return nil },
 		Table: h.All(), Conntrack: h, Changed: func() {}, Log: slog.New(slog.DiscardHandler),
-		Servers:  func() connsync.Servers { return servers },
-		Sources:  func() connsync.Sources { return func(byte, netip.AddrPort) netip.Addr { return source } },
+		Servers: func() connsync.Servers { return servers },
+		Sources: func() connsync.Sources {
+			return func(byte, netip.AddrPort, netip.AddrPort) netip.Addr { return source }
+		},
 		Remote:   func() []netip.AddrPort { return []netip.AddrPort{vip} },
 		Prepared: func(context.Context) bool { return true },
 	})

@@ -16,26 +16,6 @@ var knownFailures = []knownFailure{
 		kinds:   []Kind{BreaksNew},
 		appears: func(r Row) bool { return r.Has(Lasting) && r.Has(Crash) },
 	},
-	{
-		cause:   "any hook of a virtual server turns the derived fail-open off",
-		kinds:   []Kind{CostsRequests, Strands},
-		appears: func(r Row) bool { return r.Has(Webhook) && r.Has(PageMoves) },
-	},
-	{
-		cause:   "conntrack is not derived for nat, so a stateful firewall drops the servers' responses",
-		kinds:   []Kind{NeverServes},
-		appears: func(r Row) bool { return r.Has(NAT) && r.Has(Firewall) },
-	},
-	{
-		cause:   "when the VIP returns, conntrack has stale TCP windows for the open nat connections, so a stateful firewall drops their packets",
-		kinds:   []Kind{LosesMore, CostsRequests, Strands, MissesOutage},
-		appears: func(r Row) bool { return r.Has(NAT) && r.Has(Conntrack) && r.Has(Lasting) && r.Has(Failover) },
-	},
-	{
-		cause:   "forwarding is not derived for IPv6 nat servers, and the service is accepted without it",
-		kinds:   []Kind{NeverServes},
-		appears: func(r Row) bool { return r.Has(NoIPv6Forward) },
-	},
 }
 
 // KnownCause returns the cause of a finding that is listed as known, or "".

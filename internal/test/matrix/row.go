@@ -88,8 +88,10 @@ const (
 	DefaultRouteNoGateway Value = "default-route-no-gateway"
 	// RoutedServers has the nat servers behind a router, and forwarding enabled for each interface instead of ip_forward.
 	RoutedServers Value = "routed-servers"
-	// NoIPv6Forward lacks the ipv6_forward that the guide asks for, and that the other hosts of IPv6 nat servers have.
+	// NoIPv6Forward lacks the ipv6_forward that the other hosts of IPv6 nat servers have, unless a rejection asks for it.
 	NoIPv6Forward Value = "no-ipv6-forward"
+	// AlsoServers runs the dr servers on the directors.
+	AlsoServers Value = "also-servers"
 )
 
 // Events. One that concerns a single server happens to the one with the most clients.
@@ -139,7 +141,7 @@ var dimensions = [...]dimension{
 		drawn: []Value{PlainHost, Firewall, OtherService, ForeignIPVS},
 		extra: []Value{
 			Conntrack, ExpiresConnections, SyncPorts, SyncVersion, SyncPersistMode, DefaultRoute, DefaultRouteNoGateway, RoutedServers,
-			NoIPv6Forward,
+			NoIPv6Forward, AlsoServers,
 		},
 	},
 	{

@@ -104,7 +104,7 @@ func (f fields) convertedInstance(r instance) {
 	}
 	f.setAll(hasInstance, "true", "interface", v.Interface, "version", text(v.Version), "router_id", text(v.VirtualRouterID), "priority", text(member.Priority),
 		"advert_int", text(v.AdvertisementInterval.Std()), "sync_group", v.SyncGroup, "preempt", text(v.Preempt), "preempt_delay", text(v.PreemptDelay.Std()),
-		"accept", text(v.AcceptMode), "authentication", authentication, "garp_delay", text(v.GARP.Delay.Std()), "garp_repeat", text(v.GARP.Repeat),
+		"accept", text(v.Accepts()), "authentication", authentication, "garp_delay", text(v.GARP.Delay.Std()), "garp_repeat", text(v.GARP.Repeat),
 		"garp_refresh", text(v.GARP.Refresh.Std()), "garp_refresh_repeat", text(v.GARP.RefreshRepeat), "virtual_mac", text(v.VirtualMAC),
 		"dont_track_primary", text(v.TrackPrimaryInterface != nil && !*v.TrackPrimaryInterface), "down_timer_adverts", "3")
 	for _, r := range v.Rules() {

@@ -107,13 +107,23 @@ func (s *site) awaitReady(ctx context.Context) error {
 
 func (s *site) awaitActive(ctx context.Context, active, backup *director.Director) error {
 	return lab.Await(ctx, func() error {
-		here, errHere := active.Host.Has(s.vip())
-		there, errThere := backup.Host.Has(s.vip())
+		here, errHere := s.holdsVIP(ctx, active)
+		there, errThere := s.holdsVIP(ctx, backup)
 		if err := errors.Join(errHere, errThere); err != nil || (here && !there) {
 			return err
 		}
 		return fmt.Errorf("%s is not the only director with the VIP", active.Host.Name())
 	})
+}
+
+// holdsVIP asks the agent of a director that is a real server, because that always has the address.
+func (s *site) holdsVIP(ctx context.Context, d *director.Director) (bool, error) {
+	if !s.row.Has(matrix.AlsoServers) {
+		return d.Host.Has(s.vip())
+	}
+
+	status, err := read[spec.Status](ctx, s, d, "/v1/status")
+	return status.VRRPInstances["site"].State == spec.InstanceActive, err
 }
 
 // awaitServersInUse waits until n servers take new connections on both directors.

@@ -2,12 +2,14 @@ package site
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
 	"strings"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
+	"github.com/lvs-director/terraform-provider-lvs/internal/test/lab/director"
 	"github.com/lvs-director/terraform-provider-lvs/internal/test/matrix"
 )
 
@@ -43,12 +45,29 @@ func (s *site) configure(ctx context.Context) error {
 		}
 
 		for _, write := range writes {
-			if _, err := s.call(ctx, d, request{method: http.MethodPut, path: write[0], body: write[1]}); err != nil {
+			if err := s.put(ctx, d, write[0], write[1]); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+// put follows the advice of a director that rejects the servers for lack of ipv6_forward.
+func (s *site) put(ctx context.Context, d *director.Director, path, body string) error {
+	mayBeRejected := s.row.Has(matrix.NoIPv6Forward) && strings.HasSuffix(path, "/real-servers")
+	write := request{method: http.MethodPut, path: path, body: body, isVerified: mayBeRejected}
+
+	_, err := s.call(ctx, d, write)
+	if why, is := errors.AsType[rejection](err); !is || !mayBeRejected || !strings.Contains(string(why), "ipv6_forward = true") {
+		return err
+	}
+
+	if _, err := s.call(ctx, d, request{method: http.MethodPut, path: "/v1/ipvs-settings", body: `{"sysctls":{"ipv6_forward":true}}`}); err != nil {
+		return err
+	}
+	_, err = s.call(ctx, d, write)
+	return err
 }
 
 // sysctls gives the plain side what the guides ask for, because a site that serves nobody is easy to beat.
@@ -118,6 +137,9 @@ func (s *site) virtualServer(side matrix.Side) object {
 	}
 	if r.Has(matrix.HTTPCheck) {
 		o = append(o, fmt.Sprintf(`"health_check":{"http":{"port":%d,"path":%q}}`, servicePort, healthPath))
+	}
+	if r.Has(matrix.AlsoServers) && side == matrix.Plain {
+		o = append(o, `"follow":"site"`)
 	}
 	if r.Has(matrix.Webhook) {
 		o = append(o, fmt.Sprintf(`"notify":{"chat":{"webhook":{"url":"http://%s/"}}}`, webhookEndpoint))

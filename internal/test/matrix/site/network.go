@@ -81,7 +81,12 @@ func (s *site) connect(ctx context.Context) (err error) {
 	}
 
 	for i := range serverCount {
-		if err := s.addServer(ctx, network, firstServer+i, gateway); err != nil {
+		if s.row.Has(matrix.AlsoServers) {
+			err = s.startServer(ctx, s.Directors[i].Host, firstDirector+i, gateway)
+		} else {
+			err = s.addServer(ctx, network, firstServer+i, gateway)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -148,7 +153,10 @@ func (s *site) addServer(ctx context.Context, n *lab.Network, number int, gatewa
 	if err != nil {
 		return err
 	}
+	return s.startServer(ctx, host, number, gateway)
+}
 
+func (s *site) startServer(ctx context.Context, host *lab.Host, number int, gateway netip.Addr) (err error) {
 	added := &server{host: host, addresses: []netip.Addr{s.serverNet.address(number)}}
 	switch {
 	case s.row.Has(matrix.DR):
