@@ -89,6 +89,7 @@ func (a *assembler) assembleMembers() {
 			used := h.InterfaceTo(to)
 			return used != "" && !h.ARPBudget.SharesPort(iface, used)
 		},
+		Carrier: s.Carrier,
 		Ledger:  store.LedgerOf[members.Record](s.Store, ledgerMembers),
 		Changed: s.Waker(system.MembersChanged),
 		Log:     s.Log,
@@ -491,11 +492,8 @@ func (a *assembler) newProber() *witness.Prober {
 			status, _ := s.Engine.InstanceStatus(name) // an instance that does not run has no active router
 			return status
 		},
-		States: func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
-		Carrier: func(iface string) error {
-			_, err := s.Host.Links.Carrier(iface)
-			return err
-		},
+		States:  func() (stored, running spec.Desired) { return s.Store.Desired(), s.Running() },
+		Carrier: s.Carrier,
 		Addresses: func() []netip.Addr {
 			interfaces, _ := s.Host.Interfaces() // on error, assume that this host is not a real server
 			return s.Running().OwnAddresses(interfaces)

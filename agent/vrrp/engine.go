@@ -68,8 +68,8 @@ type Config struct {
 	OnElected func()
 	// OnPriority is called when the effective priority of an active instance changes. It must not block.
 	OnPriority func()
-	// OnDoubt is called when an advert is overdue, and after a change that other routers would miss if adverts were
-	// blocked. The caller may then read the partners for Relay. It must not block.
+	// OnDoubt is called when an advert is overdue or an untracked link goes down, and after a change that other routers
+	// would miss if adverts were blocked. The caller may then read the partners for Relay. It must not block.
 	OnDoubt func()
 	// HasPartners reports whether other directors are known, which may be active while this one starts.
 	HasPartners func() bool

@@ -158,12 +158,16 @@ func (e *Engine) inputsOf(names []string) map[string]*instanceInput {
 		}
 
 		// For an instance that does not track its interface, a link that is down is a warning instead of a fault.
+		hadLink := inst.linkDown == nil
 		inst.linkDown = nil
 		if !inst.spec.TracksPrimaryInterface() {
 			f = untracked[on]
 			if f.err == nil {
 				_, inst.linkDown = e.Interfaces.Carrier(on.iface)
 			}
+		}
+		if hadLink && inst.linkDown != nil {
+			e.OnDoubt()
 		}
 
 		in := e.inputFor(name, inst, f)

@@ -20,6 +20,7 @@ type DerivedInstance struct {
 
 	TrackPrimaryInterface *bool        `json:"track_primary_interface,omitzero"`
 	WithoutSSH            []netip.Addr `json:"without_ssh,omitempty" doc:"the VIPs that drop new connections to TCP port 22"`
+	IsGateway             bool         `json:"gateway,omitzero" doc:"its network includes the links of its excluded addresses"`
 
 	Reasons Reasons `json:"reasons" doc:"why each value is derived, by JSON pointer"`
 }
@@ -36,6 +37,7 @@ func (v VRRPInstance) With(derived *DerivedInstance) VRRPInstance {
 	}
 	v.DrainTimeout = cmp.Or(v.DrainTimeout, derived.DrainTimeout)
 	v.TrackPrimaryInterface = cmp.Or(v.TrackPrimaryInterface, derived.TrackPrimaryInterface)
+	v.IsGateway = derived.IsGateway
 	if v.AcceptMode == nil {
 		v.WithoutSSH = derived.WithoutSSH
 	}

@@ -27,6 +27,7 @@ type ElectionState struct {
 	Started         *Duration  `json:"started,omitzero" doc:"how long ago it started; stepped_down covers only that time"`
 	AdvertOverdue   bool       `json:"advert_overdue,omitzero" doc:"it is not active, and has not received the latest advert of an active router"`
 	AdvertsBlocked  bool       `json:"adverts_blocked,omitzero" doc:"as in the status of the instance"`
+	NoCarrier       bool       `json:"no_carrier,omitzero" doc:"its interface has no carrier, which causes no fault"`
 	// Unfit means that it is a backup whose priority has dropped to 1 in place of a fault. Partners do not need that.
 	Unfit bool `json:"-"`
 

@@ -51,6 +51,8 @@ type VRRPInstance struct {
 
 	// WithoutSSH has the VIPs that drop new connections to SSHPort. It is derived, and never stored.
 	WithoutSSH []netip.Addr `json:"-"`
+	// IsGateway means that the instance is useless without the link of an excluded address. It is derived too.
+	IsGateway bool `json:"-"`
 }
 
 // SSHPort is closed on the VIPs that only balance.

@@ -134,7 +134,7 @@ func instancePath(v spec.VRRPInstance) spec.VRRPInstance {
 	v.TrackInterfaces = nil
 	v.TrackVirtualServers = nil
 	v.TrackPrimaryInterface = nil
-	v.AcceptMode, v.WithoutSSH = new(v.Accepts()), nil
+	v.AcceptMode, v.WithoutSSH, v.IsGateway = new(v.Accepts()), nil, false
 
 	// Joining a sync group has its own confirmation in stoppedGroup.
 	v.SyncGroup = ""

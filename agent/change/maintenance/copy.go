@@ -22,25 +22,37 @@ var retries = backoff.Doubling{First: time.Second, Max: 30 * time.Second}
 // Trigger has this director compared with all partners. It does not block.
 func (c *Copier) Trigger() { goroutine.Wake(c.wake) }
 
+// ServersChanged signals that a real server may have been deleted. It does not block.
+func (c *Copier) ServersChanged() {
+	if len(*c.decisions.Load()) > 0 {
+		goroutine.Wake(c.serversChanged)
+	}
+}
+
 // Run compares this director with each partner once after the start and after a Trigger, until the context is done.
 func (c *Copier) Run(ctx context.Context) {
 	uncompared := maps.Clone(c.Partners())
 	var pause time.Duration
+	retry := time.After(0)
 
 	for {
-		var retry <-chan time.Time
-		if c.survey(ctx, uncompared); len(uncompared) > 0 {
-			pause = retries.After(pause)
-			retry = time.After(pause)
-		}
-
 		select {
 		case <-ctx.Done():
 			return
+		case <-c.serversChanged:
+			c.recordDeletions()
+			continue
 		case <-retry:
 		case <-c.wake:
 			goroutine.Sleep(ctx, commandTime)
 			uncompared, pause = maps.Clone(c.Partners()), 0
+		}
+
+		c.recordDeletions()
+		retry = nil
+		if c.survey(ctx, uncompared); len(uncompared) > 0 {
+			pause = retries.After(pause)
+			retry = time.After(pause)
 		}
 	}
 }

@@ -15,6 +15,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
+// deletedRetention is how long the decision about a deleted server is kept, which outlasts the repair of a partner.
+const deletedRetention = 30 * 24 * time.Hour
+
 // Decision is the last request to begin or end the maintenance of a real server.
 type Decision struct {
 	Server  string    `json:"server"`
@@ -52,7 +55,7 @@ type Config struct {
 // Copier records this director's decisions, and copies the newer ones of its partners. It is safe for concurrent use.
 type Copier struct {
 	Config
-	wake chan struct{}
+	wake, serversChanged chan struct{}
 
 	// deciding is held while a drain and its decision change, so that a copy cannot overwrite a request.
 	deciding longlock.Mutex
@@ -69,7 +72,7 @@ func New(c Config) *Copier {
 		decisions[d.Server] = d
 	}
 
-	copier := &Copier{Config: c, wake: make(chan struct{}, 1)}
+	copier := &Copier{Config: c, wake: make(chan struct{}, 1), serversChanged: make(chan struct{}, 1)}
 	copier.decisions.Store(&decisions)
 	return copier
 }
@@ -79,17 +82,12 @@ func (c *Copier) Decide(key spec.ServerKey, forAll bool, request func() error) e
 	c.deciding.Lock()
 	defer c.deciding.Unlock()
 
-	// The last decision may have come from a director whose clock is ahead.
-	at := time.Now()
-	if last := c.last(c.Store.Desired(), key).At; !at.After(last) {
-		at = last.Add(time.Millisecond)
-	}
-
+	at := nowOrAfter(c.last(c.Store.Desired(), key).At)
 	if err := request(); err != nil {
 		return err
 	}
 
-	c.record(Decision{Server: key.String(), Drained: inMaintenance(c.Store.Desired(), key), At: at.Round(0), ForAll: forAll})
+	c.record(Decision{Server: key.String(), Drained: inMaintenance(c.Store.Desired(), key), At: at, ForAll: forAll})
 	c.Decided(forAll)
 	return nil
 }
@@ -107,7 +105,33 @@ func (c *Copier) DecidedForAll(key spec.ServerKey, drained bool) time.Time {
 	return time.Time{}
 }
 
-// last returns the decision that explains a server's state. A record does not if the server has been deleted and created since.
+// recordDeletions lets the deletion of a drained server count as a local undo. A partner that has missed it must not drain the
+// server that is created in its place.
+func (c *Copier) recordDeletions() {
+	c.deciding.Lock()
+	defer c.deciding.Unlock()
+
+	var ended []Decision
+	for server, d := range *c.decisions.Load() {
+		key, _ := spec.ParseServerKey(server) // an invalid key matches nothing
+		if d.Drained && !inMaintenance(c.Store.Desired(), key) {
+			ended = append(ended, Decision{Server: server, At: nowOrAfter(d.At)})
+		}
+	}
+	if ended != nil {
+		c.record(ended...)
+	}
+}
+
+// nowOrAfter returns the time of a decision. The last one may have come from a director whose clock is ahead.
+func nowOrAfter(last time.Time) time.Time {
+	if now := time.Now().Round(0); now.After(last) {
+		return now
+	}
+	return last.Add(time.Millisecond)
+}
+
+// last returns the decision that explains a server's state. A record may not, because the two are stored apart.
 func (c *Copier) last(d spec.Desired, key spec.ServerKey) Decision {
 	drained := inMaintenance(d, key)
 	if recorded, exists := (*c.decisions.Load())[key.String()]; exists && recorded.Drained == drained {
@@ -123,16 +147,16 @@ func inMaintenance(d spec.Desired, key spec.ServerKey) bool {
 	return exists && !drain.Removes()
 }
 
-// record also forgets the servers that are gone. The caller holds deciding.
+// record also forgets the old decisions about servers that are gone. The caller holds deciding.
 func (c *Copier) record(news ...Decision) {
 	servers, decisions := c.Store.Desired().RealServers, maps.Clone(*c.decisions.Load())
 	for _, d := range news {
 		decisions[d.Server] = d
 	}
-	maps.DeleteFunc(decisions, func(server string, _ Decision) bool {
+	maps.DeleteFunc(decisions, func(server string, d Decision) bool {
 		key, _ := spec.ParseServerKey(server) // an invalid key matches nothing
 		_, exists := servers.Get(key)
-		return !exists
+		return !exists && time.Since(d.At) > deletedRetention
 	})
 	c.decisions.Store(&decisions)
 

@@ -50,7 +50,7 @@ func (s *System) DrainFailure(instance string) drain.Failure {
 	if network := s.Reach.State(instance); network.Reason == spec.ReasonCutOff {
 		failure.Reason = network.Detail
 	}
-	if err := s.carrier(v.Interface); err != nil {
+	if err := s.Carrier(v.Interface); err != nil {
 		failure.Reason = err.Error()
 	}
 
@@ -77,7 +77,7 @@ func (s *System) ReturnPriority(instance string) int {
 }
 
 func (s *System) trackedHost(d spec.Desired) localservice.Host {
-	return localservice.Host{Desired: d, Script: s.Checker.ScriptState, Service: s.Balancer.Service, Carrier: s.carrier}
+	return localservice.Host{Desired: d, Script: s.Checker.ScriptState, Service: s.Balancer.Service, Carrier: s.Carrier}
 }
 
 func (s *System) serviceFailure(host localservice.Host, instance string) drain.Failure {
@@ -104,7 +104,8 @@ func (s *System) tracksDemoted(v spec.VRRPInstance) bool {
 	return false
 }
 
-func (s *System) carrier(iface string) error {
+// Carrier returns why an interface is down, or nil.
+func (s *System) Carrier(iface string) error {
 	_, err := s.Host.Links.Carrier(iface)
 	return err
 }

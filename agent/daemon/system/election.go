@@ -35,5 +35,13 @@ func (s *System) OwnElection(ctx context.Context) (spec.Election, error) {
 	if preserved := s.preserved.Load(); preserved != nil && errors.Is(err, vrrp.ErrNotRunning) {
 		return spec.Election{Instances: maps.Clone(preserved.Instances)}, nil
 	}
+
+	running := s.Running().VRRPInstances
+	for name, is := range e.Instances {
+		if v := running[name]; !v.TracksPrimaryInterface() {
+			is.NoCarrier = s.Carrier(is.Interface) != nil
+			e.Instances[name] = is
+		}
+	}
 	return e, err
 }

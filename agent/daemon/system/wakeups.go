@@ -65,7 +65,7 @@ var wakeups = [causeCount][]sleeper{
 	// The configuration changes.
 	StateApplied:       {witnessRound},                                                   // any object: the witness may have new endpoints
 	SettingsApplied:    {settings},                                                       // all objects: anycast addresses need sysctls
-	ServicesApplied:    {relayEndpoints, derivedProbes},                                  // an instance may have gained a port to probe, or a service its first server
+	ServicesApplied:    {relayEndpoints, derivedProbes, drainRecords},                    // an instance may have gained a port to probe, or a service its first server
 	InstancesApplied:   {presenceChecks, tenureRecord, trackerRanking, memberPaths},      // the VIPs may differ, and a new yield_on has to end a current outage
 	FollowersChanged:   {settings},                                                       // backup_only depends on the services that follow an instance
 	SyncNeedChanged:    {settings},                                                       // derived sync needs its daemons, or no longer does
@@ -95,7 +95,7 @@ var wakeups = [causeCount][]sleeper{
 	PriorityChanged:   {snapshotCache, yielder},                                               // a director that has failed over does not preempt
 	PreemptionAwaited: {gate, neighborRound, derivedSync},                                     // the link may just have returned
 	SuccessionChanged: {arbiter},
-	AdvertsInDoubt:    {relayDoubt, neighborRound},
+	AdvertsInDoubt:    {relayDoubt, neighborRound, memberPaths},
 	SessionChanged:    {announcer},
 	AnycastAwaited:    {gate}, // an address is joining, or has yielded and will join again
 
@@ -151,6 +151,7 @@ const (
 	nftablesRules
 	memberPaths
 	drainCopier
+	drainRecords
 )
 
 // Wake wakes the components that a cause concerns. It does not wait for them, so the caller may hold any lock but theirs.
@@ -223,6 +224,8 @@ func (s *System) wakeOne(which sleeper, services []string) {
 		s.Members.Trigger()
 	case drainCopier:
 		s.Maintenance.Trigger()
+	case drainRecords:
+		s.Maintenance.ServersChanged()
 	case rulingLog:
 		goroutine.Wake(s.PlacementEvents())
 	}

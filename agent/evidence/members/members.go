@@ -50,17 +50,21 @@ type Config struct {
 	Read func(ctx context.Context, partner string) (spec.Election, error)
 	// Avoids reports whether the route to an address is known to use another physical port than an interface does.
 	Avoids func(iface string, to netip.Addr) bool
-	Ledger Ledger
+	// Carrier returns why an interface is down, or nil.
+	Carrier func(iface string) error
+	Ledger  Ledger
 	// Changed is called when ReachedApart may have a new result. It must not block.
 	Changed func()
 	Log     *slog.Logger
 }
 
-// Watcher asks each member once, and sleeps otherwise.
+// Watcher asks each member once, and while the link is down. It sleeps otherwise.
 type Watcher struct {
 	Config
 	wake    chan struct{}
 	records atomic.Pointer[[]Record]
+	// losses is by instance. The map is replaced, and never modified.
+	losses atomic.Pointer[map[string]loss]
 	// judged has the records that this process has confirmed or refuted. It belongs to Run.
 	judged map[Record]bool
 }
@@ -70,25 +74,29 @@ func New(c Config) *Watcher {
 	w := &Watcher{Config: c, wake: make(chan struct{}, 1), judged: map[Record]bool{}}
 	stored, _ := c.Ledger.Entries() // without them, the members are asked first
 	w.records.Store(&stored)
+	w.losses.Store(&map[string]loss{})
 	return w
 }
 
-// Trigger signals that the instances or the partners have changed. It does not block.
+// Trigger signals that the instances, their links or the partners have changed. It does not block.
 func (w *Watcher) Trigger() { goroutine.Wake(w.wake) }
 
 // ReachedApart returns recommended.Facts.ReachedApart. It does not block.
 func (w *Watcher) ReachedApart(d spec.Desired) (instances map[string]bool) {
-	records := *w.records.Load()
-	if len(records) == 0 {
+	if len(*w.records.Load()) == 0 {
 		return nil
 	}
 
-	instances = map[string]bool{}
-	isMissing := func(r Record) bool { return !slices.Contains(records, r) }
+	instances, isSwitched := map[string]bool{}, confirmed(*w.losses.Load())
 	for name, needed := range w.needed(d) {
-		instances[name] = !slices.ContainsFunc(needed, isMissing)
+		instances[name] = w.hasAll(needed) && !isSwitched[name]
 	}
 	return instances
+}
+
+func (w *Watcher) hasAll(needed []Record) bool {
+	records := *w.records.Load()
+	return !slices.ContainsFunc(needed, func(r Record) bool { return !slices.Contains(records, r) })
 }
 
 // needed returns a record for each other member of the instances with a link for their adverts.
@@ -125,8 +133,13 @@ func membersAmong(partners spec.Partners, o spec.Ownership) []string {
 func (w *Watcher) Run(ctx context.Context) {
 	var pause time.Duration
 	for {
+		needed, ask := w.needed(w.Desired()), w.askOnce(ctx)
+		complete := w.survey(needed, ask)
+
 		var retry <-chan time.Time
-		if complete := w.survey(ctx); !complete {
+		if anyDown := w.compareCarriers(needed, ask); anyDown {
+			retry = time.After(carrierInterval)
+		} else if !complete {
 			pause = retries.After(pause)
 			retry = time.After(pause)
 		}
@@ -142,20 +155,16 @@ func (w *Watcher) Run(ctx context.Context) {
 }
 
 // survey asks the members that have not been judged, and reports whether none is left.
-func (w *Watcher) survey(ctx context.Context) (complete bool) {
+func (w *Watcher) survey(needed map[string][]Record, ask func(partner string) response) (complete bool) {
 	before := *w.records.Load()
-	responses := map[string]response{}
 	complete = true
 
 	var after []Record
-	for name, needed := range w.needed(w.Desired()) {
-		for _, r := range needed {
+	for name, records := range needed {
+		for _, r := range records {
 			holds := slices.Contains(before, r)
 			if !w.judged[r] {
-				if _, isAsked := responses[r.Partner]; !isAsked {
-					responses[r.Partner] = w.ask(ctx, r.Partner)
-				}
-				if resp := responses[r.Partner]; resp.runs(name) {
+				if resp := ask(r.Partner); resp.runs(name) {
 					holds, w.judged[r] = !resp.from.IsValid() || w.Avoids(r.Interface, resp.from), true
 				}
 			}
@@ -200,6 +209,17 @@ func (r response) runs(instance string) bool {
 	_, isRunning := r.own.Instances[instance]
 	_, isMember := r.own.Counterpart(instance, r.theirs)
 	return isRunning && isMember
+}
+
+// askOnce returns a function that asks each partner on its first call for it.
+func (w *Watcher) askOnce(ctx context.Context) func(partner string) response {
+	responses := map[string]response{}
+	return func(partner string) response {
+		if _, isAsked := responses[partner]; !isAsked {
+			responses[partner] = w.ask(ctx, partner)
+		}
+		return responses[partner]
+	}
 }
 
 func (w *Watcher) ask(ctx context.Context, partner string) response {

@@ -16,7 +16,7 @@ func mayLoseLink(v spec.VRRPInstance, iface string, vip netip.Prefix) bool {
 	_, isTracked := v.TrackInterfaces[iface]
 	for _, excluded := range v.ExcludedAddresses {
 		if excluded.Address == vip {
-			return iface != v.Interface && !isTracked
+			return v.IsGateway && iface != v.Interface && !isTracked
 		}
 	}
 	return false

@@ -14,6 +14,7 @@ func asGateways(trackers map[string]spec.Track) func(*pair) {
 		for _, d := range []*director{p.a, p.b} {
 			d.watcher.SetInstances(map[string]spec.VRRPInstance{"web": {
 				Interface: "eth0", VirtualAddresses: []netip.Prefix{vip}, YieldOn: []string{spec.YieldOnNetwork}, TrackInterfaces: trackers,
+				IsGateway:         true,
 				ExcludedAddresses: []spec.ExcludedAddress{{Address: netip.MustParsePrefix("10.0.0.1/24"), Interface: "eth1"}},
 			}})
 		}

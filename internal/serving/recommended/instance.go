@@ -86,6 +86,9 @@ func (g group) derive(instance string, v spec.VRRPInstance) spec.DerivedInstance
 		derived.TrackPrimaryInterface = new(false)
 		derived.Reasons["/track_primary_interface"] = "the link only carries adverts, and a direct cable loses its carrier with the other director"
 	}
+	if derived.IsGateway = g.needsEveryLink(v); derived.IsGateway {
+		derived.Reasons["/excluded_addresses"] = "a gateway cannot forward without the links of all its addresses"
+	}
 	if derived.WithoutSSH = g.withoutSSH(v); derived.WithoutSSH != nil {
 		derived.Reasons["/accept_mode"] = "the clients of a virtual server must not reach the director's SSH server"
 	}
@@ -154,6 +157,14 @@ func (g group) yieldOn() (facts []string, reason string) {
 // routes reports whether the group connects networks. A sync group or a ping alone is no proof: an unchecked database can have both.
 func (g group) routes() bool {
 	return g.spansInterfaces() || g.forwards() && len(g.VirtualServers) == 0
+}
+
+// needsEveryLink is false beside a service, which a director can provide on its other VIPs. It must stay able to take those over.
+func (g group) needsEveryLink(v spec.VRRPInstance) bool {
+	hasSideLink := slices.ContainsFunc(v.ExcludedAddresses, func(a spec.ExcludedAddress) bool {
+		return a.Interface != "" && a.Interface != v.Interface
+	})
+	return hasSideLink && !g.isLocal && (!g.balances || g.forwards())
 }
 
 func (g group) spansInterfaces() bool {

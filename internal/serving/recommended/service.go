@@ -36,9 +36,9 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 			continue
 		}
 
-		// The other values depend on follow. It turns on a sysctl for the whole host, which anycast and other programs may not survive.
+		// The other values depend on follow.
 		var follow string
-		if mayFollow := v.Follow == "" && len(anycast) == 0 && !facts.SharesIPVS; mayFollow && d.ForwardsTo(name, facts.Addresses) {
+		if MayDeriveFollow(&v, len(anycast) > 0, facts.SharesIPVS) && d.ForwardsTo(name, facts.Addresses) {
 			follow = instanceOf()[v.Address]
 			v.Follow = follow
 		}
@@ -58,6 +58,12 @@ func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService 
 		}
 	}
 	return all
+}
+
+// MayDeriveFollow reports whether a director that is a server of a service lets it follow the instance with its VIP. That turns on a
+// sysctl for the whole host, which anycast and other programs may not survive.
+func MayDeriveFollow(v *spec.VirtualServer, hasAnycast, sharesIPVS bool) bool {
+	return v.Recommended && v.Follow == "" && v.Address.IsValid() && !hasAnycast && !sharesIPVS
 }
 
 // instancesByVIP picks either instance while a VIP moves between two. A service stays in the table as long as one of them holds its VIP.

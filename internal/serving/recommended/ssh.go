@@ -30,7 +30,7 @@ func sshRuleOf(d spec.Desired) sshRule {
 		}
 
 		r.balanced[v.Address] = true
-		r.needed[v.Address] = r.needed[v.Address] || takesSSHPort(&v)
+		r.needed[v.Address] = r.needed[v.Address] || MayUseSSHPort(&v)
 	}
 
 	r.gatewayUsers = sync.OnceValue(func() (all []netip.Addr) {
@@ -44,9 +44,10 @@ func sshRuleOf(d spec.Desired) sshRule {
 	return r
 }
 
-func takesSSHPort(v *spec.VirtualServer) bool {
+// MayUseSSHPort reports whether a virtual server can match TCP port 22.
+func MayUseSSHPort(v *spec.VirtualServer) bool {
 	includes := func(r spec.PortRange) bool { return r.First <= spec.SSHPort && spec.SSHPort <= r.Last }
-	return v.Protocol == spec.TCP && (v.Port == 0 || slices.ContainsFunc(v.Ports(), includes))
+	return v.FirewallMark != 0 || v.Protocol == spec.TCP && (v.Port == 0 || slices.ContainsFunc(v.Ports(), includes))
 }
 
 // withoutSSH returns the sorted VIPs of an instance that only balance. Those of an owner are its own addresses.
