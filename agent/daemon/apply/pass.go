@@ -60,7 +60,12 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 
 	staged := without(staging.Effective(s.state), withheld)
 	derived := derive(staged, a.sys.Facts(staged))
-	done.add(rederived(a.running.Load().derivedState, derived))
+	changed := rederived(a.running.Load().derivedState, derived)
+	if s.stageEnded {
+		// An instance has to keep the previous VIP until the service has moved. The full pass that follows updates it.
+		changed.instances = nil
+	}
+	done.add(changed)
 
 	d := derived.Desired
 	a.draining.update(a.Running(), d)
