@@ -81,8 +81,8 @@ func (a *Admitter) FirstServerWarnings(ctx context.Context, name string) spec.Wa
 	return all
 }
 
-// checkIPv6NAT rejects the first nat servers of a recommended IPv6 service if nothing enables forwarding, because the service could
-// never work. A dry run is exempt: the plan may not have come to the IPVS settings yet.
+// checkIPv6NAT rejects the first remote nat servers of a recommended IPv6 service if nothing enables forwarding, because they
+// could never work. A dry run is exempt: the plan may not have come to the IPVS settings yet.
 func (a *Admitter) checkIPv6NAT(w trial.Write) error {
 	addsServers := !w.Deletes && (w.Kind == spec.KindRealServer || w.Kind == spec.KindRealServerGroup)
 	if !addsServers || !w.Verify || w.DryRun || !a.Host.Forwards {
@@ -93,7 +93,8 @@ func (a *Admitter) checkIPv6NAT(w trial.Write) error {
 	before := a.Store.Desired()
 	service := before.VirtualServers[name]
 	needsHost := service.Recommended && service.AddressFamily() == spec.IPv6 && !a.DerivesForwarding(before, &service)
-	if !needsHost || len(before.RealServers[name]) > 0 {
+	isRemote := func(server netip.Addr) bool { return !a.Host.IsLocal(server) }
+	if !needsHost || slices.ContainsFunc(recommended.NATServers(before, name), isRemote) {
 		return nil
 	}
 
@@ -102,9 +103,9 @@ func (a *Admitter) checkIPv6NAT(w trial.Write) error {
 		return err
 	}
 	for _, server := range recommended.NATServers(after, name) {
-		if !a.Host.IsLocal(server) && !a.willForward(after, &service, server) {
-			return &spec.Regression{RetryFor: trial.SiblingWait, Reason: fmt.Sprintf("virtual server %s could serve no client: its nat "+
-				"servers need IPv6 forwarding, which is off, or will be after a reboot. Set sysctls = { ipv6_forward = true } in "+
+		if isRemote(server) && !a.willForward(after, &service, server) {
+			return &spec.Regression{RetryFor: trial.SiblingWait, Reason: fmt.Sprintf("the nat servers of virtual server %s could "+
+				"serve no client: they need IPv6 forwarding, which is off, or will be after a reboot. Set sysctls = { ipv6_forward = true } in "+
 				"lvs_ipvs_settings", name)}
 		}
 	}
