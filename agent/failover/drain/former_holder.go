@@ -24,6 +24,8 @@ type drain struct {
 	confirmed bool
 	// vacant means that no director has been found to hold the VIPs, although a move has had its time.
 	vacant bool
+	// successorFails means that the holder's service fails, whereas this director's works.
+	successorFails bool
 	// objected is when the present run of objections began, or zero.
 	objected time.Time
 	// awaitsReturn means that the VIPs have left for a failure, and come back to their connections if that is short. hasFailed is set
@@ -107,6 +109,7 @@ func (c *Coordinator) superviseDrain(r *router, v view) {
 
 	holder, hasHolder := v.holder()
 	d.vacant = !hasHolder && !v.hearsSuccessor() && r.age() >= settleTime
+	d.successorFails = holder.drain.ServiceFails && failure.Reason == ""
 	d.expectReturn(v, c.config.ReturnPriority(r.name), r.status.Connections)
 	r.status.Successor = cmp.Or(holder.director, r.status.Successor)
 	r.status.Deadline = r.moved.Add(r.timeout).Round(0)

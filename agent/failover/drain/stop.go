@@ -65,14 +65,21 @@ func (c *Coordinator) abandons(r *router) bool {
 	return c.ending == stopping
 }
 
-// Unfinished returns the number of connections that can still finish on this director.
+// Unfinished returns the number of connections that can still finish on this director. They are not worth waiting for while the
+// successor serves no new clients, because the wait may delay a restart that brings the working service back.
 func (c *Coordinator) Unfinished() (connections int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
 	for _, r := range c.routers {
 		d := r.drain
-		if d != nil && d.obstacle == "" && !d.vacant && (d.confirmed || r.age() < confirmTime) {
+		if d == nil {
+			continue
+		}
+
+		successorServes := !d.vacant && !d.successorFails
+		getsPackets := d.confirmed || r.age() < confirmTime
+		if d.obstacle == "" && successorServes && getsPackets {
 			connections += r.status.Connections
 		}
 	}

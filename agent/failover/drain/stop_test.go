@@ -58,6 +58,10 @@ func TestAStopWaitsOnlyWhileConnectionsCanFinish(t *testing.T) {
 		"they outlast the limit":  {leave: func(c *cluster) { c.move(c.b) }, waits: limit, resets: openConnections},
 		"another agent may start": {leave: func(c *cluster) { c.move(c.b) }, mayBeResumed: true, waits: limit},
 		"nobody takes over":       {leave: func(c *cluster) { c.a.leave(netip.Addr{}) }},
+		"the successor's service fails": {leave: func(c *cluster) {
+			c.with(func() { c.b.failure = Failure{Reason: "proxy fails"} })
+			c.move(c.b)
+		}, mayBeResumed: true},
 		"nobody passes packets on": {leave: func(c *cluster) {
 			c.with(func() { c.b.unreadable = true })
 			c.move(c.b)
