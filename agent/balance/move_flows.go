@@ -2,6 +2,7 @@ package balance
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -10,8 +11,8 @@ import (
 // A UDP sender that keeps its source port stays on a server with weight 0 for good. So at the end of a drain's wait, the server leaves
 // the table. That is not stored: once the flows have moved, it may as well return with weight 0, as it does after a restart.
 
-// MoveFlows takes a server out of the table until its maintenance ends. It returns a spec.FlowsStayError, and changes nothing, if
-// the flows would be dropped instead of moved.
+// MoveFlows takes a server out of the table, at most until its maintenance ends. It returns a spec.FlowsStayError, and changes
+// nothing, if the flows would be dropped instead of moved.
 func (b *Balancer) MoveFlows(ctx context.Context, key spec.ServerKey) error {
 	if err := b.beginPass(ctx); err != nil {
 		return err
@@ -22,6 +23,26 @@ func (b *Balancer) MoveFlows(ctx context.Context, key spec.ServerKey) error {
 	if err != nil {
 		return err
 	}
+	err = b.SyncServices(ctx, key.VirtualServer)
+
+	// sh deals out all clients anew while a server is missing, and a TCP service on the same VIP would no longer agree with it.
+	if b.latestDesired().VirtualServers[key.VirtualServer].Scheduler == "sh" {
+		err = errors.Join(err, b.returnVacated(context.WithoutCancel(ctx), key))
+	}
+	return err
+}
+
+// expiryTime lets the kernel expire the flows of a removed server, which it does in the background.
+const expiryTime = 500 * time.Millisecond
+
+func (b *Balancer) returnVacated(ctx context.Context, key spec.ServerKey) error {
+	time.Sleep(expiryTime)
+
+	if err := b.beginPass(ctx); err != nil {
+		return err
+	}
+	b.vacated.Put(key, time.Time{}) // matches no drain
+	b.endPass()
 	return b.SyncServices(ctx, key.VirtualServer)
 }
 

@@ -49,3 +49,23 @@ func TestADrainedServerLeavesOnlyIfItsFlowsMove(t *testing.T) {
 		}
 	}
 }
+
+func TestSourceHashingGetsItsServerBackOnceTheFlowsHaveMoved(t *testing.T) {
+	t.Parallel()
+	key := spec.ServerKey{VirtualServer: "web", Address: netip.MustParseAddrPort(a)}
+	drained := with(web(weights{a: 1, b: 1}), func(v *spec.VirtualServer) { v.Protocol, v.Scheduler = spec.UDP, "sh" })
+	drained.Drains = spec.Servers[spec.Drain]{"web": {key.Address: {Since: time.Now()}}}
+
+	h := newExpiryHost(t)
+	h.SetDesired(drained)
+	h.check(spec.Healthy, a, b)
+	if err := h.MoveFlows(t.Context(), key); err != nil || !slices.Contains(h.expired, a) {
+		t.Fatalf("expired %v: %v", h.expired, err)
+	}
+
+	h.table.Edit(func(table ipvs.Table) {
+		if server, has := table[KeyOf(drained.VirtualServers["web"])].Destinations[key.Address]; !has || server.Weight != 0 {
+			t.Errorf("in the table: %t, %+v", has, server)
+		}
+	})
+}

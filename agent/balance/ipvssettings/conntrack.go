@@ -15,7 +15,7 @@ import (
 // forFirewall or 0.
 const (
 	fieldImplicit field = "source_nat"
-	forFirewall         = 1
+	forFirewall   int   = 1
 )
 
 // ImplicitConntrack reports whether conntrack is on because of the agent's own services, which may have been removed since.

@@ -43,7 +43,7 @@ func (e *TooFewError) Error() string {
 }
 
 // CheckRemaining returns a TooFewError unless the virtual server keeps at least so many servers that take new connections, and
-// its quorum. Those in along are drained together with this one.
+// its quorum, if this server adds anything to that. Those in along are drained together with this one.
 func (s Server) CheckRemaining(ctx context.Context, least int, along ...spec.ServerKey) error {
 	if least == 0 {
 		return nil
@@ -67,7 +67,8 @@ func (s Server) CheckRemaining(ctx context.Context, least int, along ...spec.Ser
 	}
 
 	needed := service.Spec.Quorum.Needed(service.Status.State == spec.ServiceUp)
-	if weight := othersWeight(group.Spec, group.Status, leaves); weight < needed {
+	present := othersWeight(group.Spec, group.Status, func(netip.AddrPort) bool { return false })
+	if weight := othersWeight(group.Spec, group.Status, leaves); weight < needed && weight < present {
 		return &TooFewError{Server: s, Weight: weight, Needed: needed}
 	}
 	return nil

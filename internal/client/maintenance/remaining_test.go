@@ -71,7 +71,8 @@ func TestMinRemainingKeepsTheQuorum(t *testing.T) {
 		"status":{"real_servers":{"192.0.2.21:80":{"healthy":true},"192.0.2.22:80":{"healthy":true},
 		"192.0.2.23:80":{"healthy":true,"backup":true},"192.0.2.24:80":{}}}}`
 
-	for quorum, holds := range map[string]bool{`{"weight":3}`: true, `{"weight":4}`: false, `{"weight":4,"hysteresis":1}`: true} {
+	for quorum, holds := range map[string]bool{`{"weight":3}`: true, `{"weight":4}`: false, `{"weight":5}`: false,
+		`{"weight":4,"hysteresis":1}`: true} {
 		s := serverOn(t, map[string]string{"real-servers": group, "web": `{"spec":{"quorum":` + quorum + `},"status":{"state":"up"}}`})
 
 		err := s.CheckRemaining(t.Context(), 1)
@@ -80,6 +81,11 @@ func TestMinRemainingKeepsTheQuorum(t *testing.T) {
 		}
 		if err := s.CheckRemaining(t.Context(), 0); err != nil {
 			t.Errorf("quorum %s without a minimum: %v", quorum, err)
+		}
+
+		s.Key.Address = netip.MustParseAddrPort("192.0.2.24:80")
+		if err := s.CheckRemaining(t.Context(), 1); err != nil {
+			t.Errorf("quorum %s, and a dead server: %v", quorum, err)
 		}
 	}
 }

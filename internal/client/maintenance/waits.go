@@ -19,7 +19,8 @@ import (
 const PollInterval = 250 * time.Millisecond
 
 // quietTime is how long a server has to go without a packet before its UDP flows count as finished. The kernel keeps them for minutes.
-const quietTime = 5 * time.Second
+// It outlasts the usual keepalives of a session, such as WireGuard's 25 s.
+const quietTime = 30 * time.Second
 
 // Drain follows drained servers until no client uses them.
 type Drain struct {
@@ -38,8 +39,9 @@ type Drain struct {
 // usage is what one director reports about a server.
 type usage struct {
 	spec.RealServerStatus
-	// lastPacket is when the count of its packets was last seen to change.
+	// lastPacket is when the count of its packets was last seen to change. Without gotPacket, it is the time of the first poll.
 	lastPacket time.Time
+	gotPacket  bool
 }
 
 func (u usage) flows() uint64 { return u.ConnectionsLeft - min(u.ConnectionsLeft, u.ActiveConnections) }
@@ -55,7 +57,7 @@ func (d *Drain) Poll(ctx context.Context) (idle bool) {
 	d.Failures = d.inParallel(func(s Server, u *usage) error {
 		status, err := s.status(ctx)
 		if u.lastPacket.IsZero() || status.Traffic.Total.IncomingPackets != u.Traffic.Total.IncomingPackets {
-			u.lastPacket = time.Now()
+			u.lastPacket, u.gotPacket = time.Now(), !u.lastPacket.IsZero()
 		}
 		u.RealServerStatus = status
 		return err
@@ -115,7 +117,7 @@ func (d *Drain) MoveFlows(ctx context.Context) (quiet, err error) {
 		u := d.usages[i]
 		hasFlows[s.Key] = hasFlows[s.Key] || u.flows() > 0
 		hasConnections[s.Key] = hasConnections[s.Key] || u.ActiveConnections > 0
-		isBusy[s.Key] = isBusy[s.Key] || u.flows() > 0 && !u.isQuiet()
+		isBusy[s.Key] = isBusy[s.Key] || u.flows() > 0 && u.gotPacket && !u.isQuiet()
 	}
 
 	var stillSends atomic.Bool
