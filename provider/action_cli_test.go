@@ -90,7 +90,9 @@ func TestTerraformDrainsAsTheMaintenanceGuideDescribes(t *testing.T) {
 		}
 		return false
 	})
-	drain := func(host string) string { return " /v1/virtual-servers/web/real-servers/192.0.2." + host + ":80/drain" }
+	drain := func(host string) string {
+		return " /v1/virtual-servers/web/real-servers/192.0.2." + host + ":80/drain?cluster=true"
+	}
 	inTurn := func(hosts ...string) (requests []string) {
 		for _, d := range []string{"d1", "d2"} {
 			for _, host := range hosts {

@@ -179,7 +179,7 @@ func TestDrainActionGoesToAllOrNamedDirectors(t *testing.T) {
 	}
 	for name, d := range directors {
 		if got := d.takeRequests("POST"); len(got) != 1 ||
-			got[0] != "POST /v1/virtual-servers/web/real-servers/192.0.2.21:80/drain" {
+			got[0] != "POST /v1/virtual-servers/web/real-servers/192.0.2.21:80/drain?cluster=true" {
 			t.Errorf("%s was asked %q", name, got)
 		}
 	}

@@ -105,18 +105,19 @@ resource "lvs_real_server" "test" {
 		return strings.Join(strings.Fields(strings.ReplaceAll(w.must(t, "plan"), "│", " ")), " ")
 	}
 	const warning = "192.0.2.11:80 is this director itself"
-	for _, fine := range [][2]string{{"dr", byReference}, {"nat", ""}} {
+	const plain = "recommended = false\n"
+	for _, fine := range [][2]string{{"dr", plain + byReference}, {"nat", plain}, {"dr", ""}} {
 		if output := plan(fine[0], fine[1]); strings.Contains(output, warning) {
 			t.Errorf("%v: a warning without reason:\n%s", fine, output)
 		}
 	}
-	output := plan("dr", "")
+	output := plan("dr", plain)
 	if strings.Count(output, warning) != 1 || !strings.Contains(output, "On d1: ") {
 		t.Errorf("the first plan does not say it once, of d1:\n%s", output)
 	}
 	w.must(t, "apply", "-auto-approve")
 	directors["d1"].setServiceWarning("some of them loop")
-	if output := plan("dr", ""); !strings.Contains(output, "some of them loop.") {
+	if output := plan("dr", plain); !strings.Contains(output, "some of them loop.") {
 		t.Errorf("a later plan does not say it:\n%s", output)
 	}
 }

@@ -138,6 +138,10 @@ func TestReleasedConfigurationsAndStatesPlanClean(t *testing.T) {
 			w.write(t, "terraform.tfstate", string(state))
 			if slices.Contains(beforeRecommended, filepath.Base(filepath.Dir(directory))) {
 				wantOneTimeUpdates(t, w, directors, directory)
+			} else {
+				// Of the two instances, only the recommended one is updated.
+				output := w.must(t, "apply", "-auto-approve")
+				wantPhrases(t, output, "- accept_mode = true -> null", "0 added, 1 changed, 0 destroyed")
 			}
 			if output := w.must(t, "plan"); !strings.Contains(output, "No changes.") {
 				t.Errorf("the plan says:\n%s", output)
@@ -251,8 +255,10 @@ func wantOnlyRecommendedPlanned(t *testing.T, output string, objects int) {
 	text := strings.Join(strings.Fields(output), " ")
 	updates, explanations := strings.Count(text, "~ recommended = false -> true"), strings.Count(text, explainsRecommended)
 
-	// Some configurations have no real servers, so their services are down before the update too.
-	isCostOfUpdate := func(title string) bool { return title != "" && !strings.HasSuffix(title, " Is Down") }
+	// Some configurations have no real servers, so their services are down before the update too. Closing SSH is its purpose.
+	isCostOfUpdate := func(title string) bool {
+		return title != "" && !strings.HasSuffix(title, " Is Down") && !strings.HasSuffix(title, " Closes SSH on Its VIPs")
+	}
 	isAlarming := slices.ContainsFunc(strings.Split(costsOf(output), "; "), isCostOfUpdate) || strings.Contains(text, placement.Drifted)
 
 	if updates != objects || explanations != min(objects, 1) || isAlarming {

@@ -16,7 +16,6 @@ provider "lvs" {
   ca_cert_file = var.ca_cert_file
 }
 
-# An instance cannot track a service that follows it. Each host can reach at least its own server.
 resource "lvs_vrrp_instance" "web" {
   name              = "web"
   virtual_router_id = 51
@@ -32,9 +31,6 @@ resource "lvs_virtual_server" "web" {
   scheduler         = "rr"
   forwarding_method = "dr"
   health_check      = { tcp = {} }
-
-  # Only the active director load balances. The backup serves forwarded connections locally.
-  follow = lvs_vrrp_instance.web.name
 }
 
 resource "lvs_real_server" "web" {

@@ -92,7 +92,7 @@ variable "settings" {
 }
 
 variable "follow" {
-  description = "Whether only the active director balances, which dr and tunnel require if the directors are also real servers. Set it in a second apply, because every director must already have the VRRP instance."
+  description = "Whether only the active director balances. Directors that are also real servers do that by themselves, unless status warns of a loop. Set it in a second apply, because every director must already have the VRRP instance."
   type        = bool
   default     = false
   nullable    = false

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 	"github.com/lvs-director/terraform-provider-lvs/internal/sets"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	"github.com/lvs-director/terraform-provider-lvs/provider/internal/cluster"
@@ -109,12 +110,16 @@ func concernsOwnedServer(s *spec.Snapshot, service string, conflict spec.FieldEr
 }
 
 // loopWarnings warns of planned real servers that are a director of their virtual server, unless that follows a VRRP
-// instance. Later plans pass on the director's own warning.
+// instance, or the director can derive that. Later plans pass on the director's own warning.
 func (v view) loopWarnings(s *spec.Snapshot, service, pointer string,
 	servers map[string]spec.RealServer,
 ) (warnings spec.Warnings) {
 	planned, ok := v.service(service)
 	if !ok || len(planned.directors) < 2 {
+		return nil
+	}
+
+	if recommended.MayDeriveFollow(&planned.spec, len(s.AnycastAddresses) > 0, len(s.UnmanagedServices) > 0) {
 		return nil
 	}
 

@@ -19,9 +19,9 @@ import (
 func serviceImpact(ctx context.Context, p *impact.Plan, c impact.Change[spec.VirtualServer]) diag.Diagnostics {
 	p.AddService(c)
 	if c.Replaces {
-		return p.AddReplacedService(ctx, c, serviceWarnings)
+		return append(p.AddReplacedService(ctx, c, serviceWarnings), impact.ServiceClosesSSH(c)...)
 	}
-	return append(serviceWarnings(c), p.ExplainRecommendedService(c)...)
+	return slices.Concat(serviceWarnings(c), p.ExplainRecommendedService(c), impact.ServiceClosesSSH(c))
 }
 
 // serviceWarnings warns of a change that takes a service away from where clients reach it, or reroutes its servers.

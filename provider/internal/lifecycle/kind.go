@@ -87,6 +87,8 @@ type Kind[Spec, State any] struct {
 	Naming Naming[Spec]
 	// Rules check the object against the other objects of the same plan.
 	Rules conflicts.Rules[Spec]
+	// AsPlanned gives a director's response to a write the plan's spelling of a default. Terraform rejects any other result.
+	AsPlanned func(planned, written Spec) Spec
 	// Impact warns of what clients will notice of a plan. It sees every planned object, changed or not.
 	Impact func(context.Context, *impact.Plan, impact.Change[Spec]) diag.Diagnostics
 	// Cutover rejects a change that could leave a port without a service. Unlike Impact, it also sees the plans that an apply

@@ -87,6 +87,11 @@ func (r *clusterResource[Spec, State, M]) setWritten(m M, written map[string]Spe
 	skipped []string,
 ) map[string]*placement.Status {
 	if len(written) > 0 {
+		if r.kind.AsPlanned != nil {
+			for name, v := range written {
+				written[name] = r.kind.AsPlanned(m.ToSpec(name), v)
+			}
+		}
 		m.FromSpecs(written)
 	}
 

@@ -36,8 +36,9 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	}
 	k.Warnings = instanceWarnings
 	k.Review = review
+	k.AsPlanned = withPlannedDefaults
 	k.Impact = func(_ context.Context, p *impact.Plan, c change) diag.Diagnostics {
-		return append(p.ExplainRecommendedInstance(c), sshWarning(c)...)
+		return append(p.ExplainRecommendedInstance(c), impact.InstanceClosesSSH(c)...)
 	}
 	k.Suppressible = suppressible
 	k.Failure = instanceFailure
@@ -58,4 +59,16 @@ func instanceKind() lifecycle.Kind[spec.VRRPInstance, spec.VRRPInstanceStatus] {
 	k.Reweigh = reweigh
 	k.AtStake = func(s *spec.Snapshot, name string) []netip.Addr { return s.VRRPInstances[name].Spec.VIPs() }
 	return k
+}
+
+// withPlannedDefaults lets an apply pass during a rolling upgrade, in which an agent may not tell true from an omitted value. The next
+// refresh shows the difference.
+func withPlannedDefaults(planned, written spec.VRRPInstance) spec.VRRPInstance {
+	if written.Accepts() == planned.Accepts() {
+		written.AcceptMode = planned.AcceptMode
+	}
+	if written.Recommended && written.TracksPrimaryInterface() == planned.TracksPrimaryInterface() {
+		written.TrackPrimaryInterface = planned.TrackPrimaryInterface
+	}
+	return written
 }
