@@ -46,12 +46,26 @@ func TestADirectCableIsNoSinglePointOfFailure(t *testing.T) {
 		time.Sleep(settleTime)
 		c.wantOnlyHolder(c.d1)
 	})
+	withCluster(t, 2, cabled, func(c *cluster) {
+		c.cutEth1(c.d1, c.d2)
+		if total := c.measure(settleTime); total.outage > 0 {
+			t.Errorf("with a broken cable: %s", total)
+		}
+		c.wantOnlyHolder(c.d1)
+	})
+
+	// The backup keeps its carrier, so the link is no cable, and may also lead to the proxy's servers.
+	withCluster(t, 2, cabled, func(c *cluster) {
+		c.cutEth1(c.d1)
+		time.Sleep(5 * time.Second)
+		c.wantOnlyHolder(c.d2)
+	})
 }
 
 func TestAGatewayFollowsItsInnerLink(t *testing.T) {
-	gateway := synced()
-	gateway.configuration = strings.Replace(gateway.configuration, "members = {",
-		"excluded_addresses = [{ address = \"198.51.100.254/24\", interface = \"eth1\" }]\nmembers = {", 1)
+	const innerAddress = `excluded_addresses = [{ address = "198.51.100.254/24", interface = "eth1" }]`
+	gateway := synced(settings("sysctls = { ip_forward = true }"))
+	gateway.configuration = strings.Replace(gateway.configuration, "members = {", innerAddress+"\nmembers = {", 1)
 
 	withCluster(t, 2, gateway, func(c *cluster) {
 		c.cutEth1(c.d1)
@@ -63,6 +77,15 @@ func TestAGatewayFollowsItsInnerLink(t *testing.T) {
 		if total := c.measure(settleTime); total != (cost{}) {
 			t.Errorf("with the link down on both: %s", total)
 		}
+	})
+
+	// A proxy is no gateway, so a backup without that link still replaces a director whose proxy has failed.
+	withCluster(t, 2, proxyPair(innerAddress), func(c *cluster) {
+		c.cutEth1(c.d2)
+		time.Sleep(settleTime)
+		stalls(c.d1, true)
+		time.Sleep(settleTime)
+		c.wantOnlyHolder(c.d2)
 	})
 }
 
@@ -87,6 +110,17 @@ func TestABalancedVIPLeadsToSSHOnlyOnRequest(t *testing.T) {
 		c.must(c.admin.Write(c.service.hcl(2)))
 		if result := c.admin.Apply(c.t.Context(), false, func() {}); !isDroppedOnVIP() || !strings.Contains(result.Output, "Closes SSH") {
 			t.Errorf("the port is open, or the plan has not announced that it closes: %+v", result)
+		}
+
+		c.must(c.apply("#resources", `resource "lvs_virtual_server" "sftp" {
+  name              = "sftp"
+  address           = "192.0.2.100"
+  port              = 22
+  forwarding_method = "dr"
+}`))
+		c.must(c.admin.Write(c.service.hcl(2)))
+		if result := c.admin.Apply(c.t.Context(), false, func() {}); !strings.Contains(result.Output, "Closes SSH") {
+			t.Errorf("the removal of a virtual server has not announced that the port closes: %+v", result)
 		}
 	})
 }
@@ -116,7 +150,8 @@ resource "lvs_check_script" "process" {
 			conn.Close()
 		}
 		select {
-		case <-h.exit:
+		case err := <-h.exit:
+			c.must(err)
 		case <-time.After(3 * time.Second):
 			t.Error("the agent outlasts its connections")
 		}
@@ -146,6 +181,18 @@ func TestADirectorCopiesTheDrainsThatItHasMissed(t *testing.T) {
 
 	down := func(c *cluster) { c.must(c.d1.Crash()); time.Sleep(settleTime) }
 	up := func(c *cluster) { c.must(c.d1.Boot(c.t.Context())) }
+	recreate := func(c *cluster) {
+		for _, servers := range []string{`"` + second + `":{}`, `"` + first + `":{},"` + second + `":{}`} {
+			const path = "/v1/virtual-servers/web/real-servers"
+			status, body, err := c.d1.Call(c.t.Context(), model.Admin, http.MethodPut, path, `{"servers":{`+servers+`}}`, nil)
+			if err != nil || status >= http.StatusBadRequest {
+				c.t.Fatalf("%s: %d %s: %v", servers, status, body, err)
+			}
+			time.Sleep(settleTime)
+		}
+	}
+	partnerDown := func(c *cluster) { c.must(c.d2.Crash()) }
+	partnerUp := func(c *cluster) { time.Sleep(settleTime); c.must(c.d2.Boot(c.t.Context())) }
 	unplug := func(c *cluster) { c.injectFor(c.d1, edit.Unplug, 20*time.Second) }
 
 	for name, tt := range map[string]struct {
@@ -159,6 +206,7 @@ func TestADirectorCopiesTheDrainsThatItHasMissed(t *testing.T) {
 		"it was only unreachable": {[]step{unplug, drain(first, 2)}, 1},
 		"a local drain":           {[]step{down, drainLocally(2), up}, 0},
 		"its own local drain":     {[]step{undo(first, 1, 2), drainLocally(1), down, up}, 1},
+		"one of a deleted server": {[]step{drain(first, 1, 2), partnerDown, recreate, partnerUp}, 0},
 		"one of the last server":  {[]step{drain(first, 1, 2), down, drain(second, 2), up}, 1},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -3,6 +3,7 @@ package convertedtest
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"os"
@@ -100,7 +101,7 @@ func newSide(t *testing.T, name string, s *sample, scripts string) *side {
 	w := &side{name: name, sample: s, servers: host("servers", 2), dies: map[netip.AddrPort]func(){}}
 	for i, name := range s.directors {
 		h := host(name, firstDirector+i)
-		if err := h.SetSysctl("net.ipv4.ip_forward", "1"); err != nil {
+		if err := errors.Join(h.SetSysctl("net.ipv4.ip_forward", "1"), h.SetSysctl("net.ipv6.conf.all.forwarding", "1")); err != nil {
 			t.Fatal(err)
 		}
 		w.directors = append(w.directors, &node{name: name, host: h, adverts: captureAdverts(t, h), callLog: callLogPath(t, h, scripts)})

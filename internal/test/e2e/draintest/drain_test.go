@@ -62,7 +62,16 @@ func TestConnectionsSurviveMovesUntilTheAgentStops(t *testing.T) {
 	wantServer(t, second, d2)
 	wantServer(t, dial(t, site.Client), d1)
 
+	// A stopping agent serves its connections until a second signal.
+	signaled := time.Now()
+	must(t, syscall.Kill(d2.PID(), syscall.SIGTERM))
+	lab.Eventually(t, "d2 waits", func() bool { return strings.Contains(d2.Log(), "waiting for open connections") })
+	wantServer(t, second, d2)
+
 	must(t, d2.Stop())
+	if took := time.Since(signaled); took > 15*time.Second {
+		t.Errorf("the second signal has not ended the wait, which took %s", took)
+	}
 	if _, err := second.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("a waiting client got %v, want a reset", err)
 	}

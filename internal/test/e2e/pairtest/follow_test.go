@@ -55,9 +55,11 @@ func TestTakeoverBetweenDirectorsThatAreRealServers(t *testing.T) {
 			if _, status := call(t, p.D1, http.MethodGet, "/v1/status", ""); strings.Contains(status, warning) {
 				t.Errorf("a warning without reason: %s", status)
 			}
-			put(t, p.D1, "/v1/virtual-servers/web", strings.Replace(fmt.Sprintf(follower, 80), `"follow":"web",`, "", 1))
-			if _, status := call(t, p.D1, http.MethodGet, "/v1/status", ""); !strings.Contains(status, warning) {
-				t.Errorf("no warning of a service that does not follow: %s", status)
+			for omitted, loops := range map[string]bool{`"follow":"web",`: false, `"follow":"web","recommended":true,`: true} {
+				put(t, p.D1, "/v1/virtual-servers/web", strings.Replace(fmt.Sprintf(follower, 80), omitted, "", 1))
+				if _, status := call(t, p.D1, http.MethodGet, "/v1/status", ""); strings.Contains(status, warning) != loops {
+					t.Errorf("without %s, want a warning: %t, got %s", omitted, loops, status)
+				}
 			}
 		})
 	}

@@ -152,7 +152,11 @@ func (s *balancingSite) follow(t *testing.T, f forwarding) {
 			if f.method == natRouting.method && step.title == failsOver {
 				mayRetransmit = 2
 			}
-			s.wantServed(t, f.method+", "+step.title, step.title == killsBackend, mayRetransmit)
+			mayFail := 0
+			if step.title == killsBackend {
+				mayFail = failuresUntilUnhealthy
+			}
+			s.wantServed(t, f.method+", "+step.title, mayFail, mayRetransmit)
 		}
 	}
 
@@ -169,8 +173,11 @@ func (s *balancingSite) startRequests(t *testing.T) {
 	s.stopClient = lab.Background(t, s.client.Run)
 }
 
+// failuresUntilUnhealthy is a backend's share of the requests in 6 s. A pause may spare the client all of them.
+const failuresUntilUnhealthy = 12
+
 // wantServed checks that both backends respond after a step, and that requests have failed in it only if the page says so.
-func (s *balancingSite) wantServed(t *testing.T, step string, expectsFailures bool, mayRetransmit int) {
+func (s *balancingSite) wantServed(t *testing.T, step string, mayFail, mayRetransmit int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), recoveryTimeout)
 	defer cancel()
@@ -182,7 +189,7 @@ func (s *balancingSite) wantServed(t *testing.T, step string, expectsFailures bo
 	}
 	failures := s.client.Failures() - min(s.client.Recovered(), mayRetransmit)
 	t.Logf("%s: responses %v, %d failed, longest gap %s", step, s.client.Answers(), failures, s.client.Gap())
-	if (failures > 0) != expectsFailures {
+	if failures > mayFail {
 		t.Errorf("%s: %d requests failed: %s", step, failures, s.client.Causes())
 		s.noteFailure(t, fmt.Sprintf("%s: %d requests failed: %s", step, failures, s.client.Causes()))
 	}

@@ -22,6 +22,7 @@ const (
 	builtVersion = "1.0.0"
 
 	drainedServer = "192.0.2.22:7"
+	keepsSSH      = "ssh_override.tf"
 )
 
 // The providers change in the order that the guide gives: the previous one manages the pair until both agents are new. The
@@ -39,6 +40,7 @@ func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 
 	p.upgrade(t, p.d1)
 	p.changeWeights(t, p.oldTerraform, 3)
+	p.guide.run(t, guideCommand{prompt: "$", line: "terraform apply", prints: "0 added, 1 changed, 0 destroyed"}) // closes SSH
 	p.wantNoChanges(t, "terraform")
 	p.changeWeights(t, "terraform", 4)
 
@@ -55,6 +57,7 @@ func TestUpgradeAndRollbackBreakNoConnection(t *testing.T) {
 	p.changeWeights(t, p.oldTerraform, 5)
 
 	wantNoLoss()
+	p.addFile(t, keepsSSH)
 	p.wantNoChanges(t, "terraform")
 }
 
@@ -63,7 +66,7 @@ func TestUpgradeToTheDefaultsAndRollbackWithoutTheStateBreakNoConnection(t *test
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
 	t.Parallel()
 	const plain = "plain_override.tf"
-	p := newReleasedPair(t, plain)
+	p := newReleasedPair(t, plain, keepsSSH)
 	defer p.logJournals(t)
 	wantNoLoss := openEchoTraffic(t, p.clientHost)
 
@@ -87,7 +90,7 @@ func TestUpgradeToTheDefaultsAndRollbackWithoutTheStateBreakNoConnection(t *test
 func TestRollbackFromABackupBreaksNoConnection(t *testing.T) {
 	testmark.Full(t, "TestUpgradeAndRollbackBreakNoConnection")
 	t.Parallel()
-	p := newReleasedPair(t, "sync.tf")
+	p := newReleasedPair(t, "sync.tf", keepsSSH)
 	defer p.logJournals(t)
 	wantNoLoss := openEchoTraffic(t, p.clientHost)
 

@@ -97,7 +97,8 @@ var shutdownCases = []shutdownCase{
 	{name: "poweroff backup", command: scripts{"d2": "poweroff"}, takes: noWait},
 	{name: "restart holder", command: scripts{"d1": restartAgent}, takes: noWait},
 	{name: "restart backup", command: scripts{"d2": restartAgent}, takes: noWait},
-	{name: "stop holder", inCI: "nginx", command: scripts{"d1": stopAgent}, takes: noWait, outcome: allAreClosed},
+	{name: "stop holder", inCI: "nginx", command: scripts{"d1": stopAgent}, takes: untilClosed},
+	{name: "stop holder with endless clients", endless: true, command: scripts{"d1": stopAgent}, takes: untilDeadline, outcome: allAreClosed},
 	{name: "stop backup", command: scripts{"d2": stopAgent}, takes: noWait},
 
 	{name: "poweroff both", inCI: "haproxy", command: scripts{"d1": "poweroff", "d2": "poweroff"}, takes: noWait, outcome: allBreak},
