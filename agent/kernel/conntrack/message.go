@@ -26,6 +26,7 @@ const (
 	tcpUnchanged   = 0
 	tcpEstablished = 3
 	tcpTimeWait    = 7
+	tcpFlagClosing = 0x04 // IP_CT_TCP_FLAG_CLOSE_INIT
 	tcpFlagLiberal = 0x08
 
 	nfgenHeader = 4
@@ -87,7 +88,13 @@ func appendLiberalState(b []byte, state uint8) []byte {
 		b = appendUint8(b, nl.CTA_PROTOINFO_TCP_STATE, state)
 	}
 
-	const flagsAndMask = tcpFlagLiberal<<8 | tcpFlagLiberal
+	// A SYN replaces an entry only if that has seen a FIN. IPVS would otherwise drop the SYN, which delays the client by a second.
+	var flags uint16 = tcpFlagLiberal
+	if state == tcpTimeWait {
+		flags |= tcpFlagClosing
+	}
+
+	flagsAndMask := flags<<8 | flags
 	b = appendUint16(b, nl.CTA_PROTOINFO_TCP_FLAGS_ORIGINAL, flagsAndMask)
 	b = appendUint16(b, nl.CTA_PROTOINFO_TCP_FLAGS_REPLY, flagsAndMask)
 
