@@ -25,7 +25,7 @@ func (b *Balancer) MoveFlows(ctx context.Context, key spec.ServerKey) error {
 	}
 	err = b.SyncServices(ctx, key.VirtualServer)
 
-	// sh deals out all clients anew while a server is missing, and a TCP service on the same VIP would no longer agree with it.
+	// sh rehashes all clients while a server is missing, and a TCP service on the same VIP would no longer agree with it.
 	if b.latestDesired().VirtualServers[key.VirtualServer].Scheduler == "sh" {
 		err = errors.Join(err, b.returnVacated(context.WithoutCancel(ctx), key))
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// This file decides which VIPs do not lead to the director's SSH server. A wrong decision locks somebody out, so every doubt leaves
+// This file decides which VIPs do not lead to the director's SSH server. A wrong decision locks an operator out, so any doubt leaves
 // the port open.
 
 // sshRule is what the virtual servers of a configuration mean for that.
