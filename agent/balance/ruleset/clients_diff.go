@@ -9,11 +9,13 @@ import (
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 )
 
 // objects is the contents of a client table, or a part of it. Chains and sets are keyed by name.
 type objects struct {
-	chains  map[string]chain
+	chains  nft.Chains
 	sets    map[string]nftables.Set
 	members map[member]bool
 }
@@ -22,14 +24,14 @@ type objects struct {
 type member struct{ set, key, target string }
 
 func newObjects() objects {
-	return objects{map[string]chain{}, map[string]nftables.Set{}, map[member]bool{}}
+	return objects{nft.Chains{}, map[string]nftables.Set{}, map[member]bool{}}
 }
 
 func (o objects) isEmpty() bool { return len(o.chains)+len(o.sets)+len(o.members) == 0 }
 
 func (o objects) addRule(chain, comment string, parts ...[]expr.Any) {
 	c := o.chains[chain]
-	c.rules = append(c.rules, rule{comment, slices.Concat(parts...)})
+	c.Rules = append(c.Rules, nft.Rule{Comment: comment, Expressions: slices.Concat(parts...)})
 	o.chains[chain] = c
 }
 
@@ -43,9 +45,7 @@ func differenceOf(is, want objects) difference {
 		written: objects{maps.Clone(want.chains), onlyIn(want.sets, is.sets), onlyIn(want.members, is.members)},
 		removed: objects{onlyIn(is.chains, want.chains), onlyIn(is.sets, want.sets), onlyIn(is.members, want.members)},
 	}
-	maps.DeleteFunc(d.written.chains, func(name string, c chain) bool {
-		return slices.EqualFunc(is.chains[name].rules, c.rules, func(a, b rule) bool { return a.comment == b.comment })
-	})
+	maps.DeleteFunc(d.written.chains, func(name string, c nft.Chain) bool { return c.HasRulesOf(is.chains[name]) })
 	return d
 }
 

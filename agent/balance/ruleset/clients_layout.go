@@ -17,6 +17,7 @@ import (
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -64,10 +65,10 @@ func (p policy) shared(f family) objects {
 		o.members[member{set: proberSet, key: string(address.AsSlice())}] = true
 	}
 
-	o.chains["input"] = chain{kind: nftables.ChainTypeFilter, hook: nftables.ChainHookInput, priority: afterClassify}
+	o.chains["input"] = nft.Chain{Type: nftables.ChainTypeFilter, Hook: nftables.ChainHookInput, Priority: afterClassify}
 	o.addRule("input", "remote clients", jump(dispatchChain))
 	// The packets that IPVS forwards also pass this hook, but have no socket.
-	o.chains["output"] = chain{kind: nftables.ChainTypeFilter, hook: nftables.ChainHookOutput, priority: afterOutputNAT}
+	o.chains["output"] = nft.Chain{Type: nftables.ChainTypeFilter, Hook: nftables.ChainHookOutput, Priority: afterOutputNAT}
 	o.addRule("output", "local clients", metaIs(expr.MetaKeySKUID, expr.CmpOpNeq, math.MaxUint32), jump(dispatchChain))
 
 	for _, protocol := range transports { // ICMP may have the mark too

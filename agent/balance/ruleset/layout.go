@@ -3,12 +3,14 @@ package ruleset
 import (
 	"cmp"
 	"encoding/binary"
+	"maps"
 	"slices"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -40,35 +42,21 @@ func (l layout) equal(other layout) bool {
 	return len(l.lists) == 0 || l.translating == other.translating
 }
 
-type chain struct {
-	name     string
-	kind     nftables.ChainType
-	hook     *nftables.ChainHook
-	priority nftables.ChainPriority
-	rules    []rule
-}
-
-// rule is recognized by its comment, which has to change whenever the expressions do.
-type rule struct {
-	comment     string
-	expressions []expr.Any
-}
-
 // directZone is the conntrack zone for the packets of direct services that follow the SYN.
 const directZone = 0x4c56
 
 // chains returns the chains that have rules. docs/decisions/ipvs.md explains them.
-func (l layout) chains(f family) []chain {
+func (l layout) chains(f family) nft.Chains {
 	const afterRaw, afterMangle, beforeIPVS, beforeSourceNAT = -290, -140, 90, 99
-	separate := chain{name: "separate", kind: nftables.ChainTypeFilter, hook: nftables.ChainHookPrerouting, priority: afterRaw}
-	untrack := chain{name: "untrack", kind: nftables.ChainTypeFilter, hook: nftables.ChainHookInput, priority: afterMangle}
-	classify := chain{name: "classify", kind: nftables.ChainTypeFilter, hook: nftables.ChainHookInput, priority: beforeIPVS}
-	translate := chain{name: "translate", kind: nftables.ChainTypeNAT, hook: nftables.ChainHookPostrouting, priority: beforeSourceNAT}
+	separate := nft.Chain{Type: nftables.ChainTypeFilter, Hook: nftables.ChainHookPrerouting, Priority: afterRaw}
+	untrack := nft.Chain{Type: nftables.ChainTypeFilter, Hook: nftables.ChainHookInput, Priority: afterMangle}
+	classify := nft.Chain{Type: nftables.ChainTypeFilter, Hook: nftables.ChainHookInput, Priority: beforeIPVS}
+	translate := nft.Chain{Type: nftables.ChainTypeNAT, Hook: nftables.ChainHookPostrouting, Priority: beforeSourceNAT}
 	sourceNAT := &expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.table), RegAddrMin: unix.NFT_REG_1}
 
 	for _, list := range l.lists {
-		add := func(c *chain, purpose string, before []expr.Any, after ...expr.Any) {
-			c.rules = append(c.rules, rule{list.String() + ": " + purpose, slices.Concat(before, f.lookUp(list), after)})
+		add := func(c *nft.Chain, purpose string, before []expr.Any, after ...expr.Any) {
+			c.Rules = append(c.Rules, nft.Rule{Comment: list.String() + ": " + purpose, Expressions: slices.Concat(before, f.lookUp(list), after)})
 		}
 
 		switch list.role {
@@ -95,7 +83,9 @@ func (l layout) chains(f family) []chain {
 		}
 	}
 
-	return slices.DeleteFunc([]chain{separate, untrack, classify, translate}, func(c chain) bool { return c.rules == nil })
+	all := nft.Chains{"separate": separate, "untrack": untrack, "classify": classify, "translate": translate}
+	maps.DeleteFunc(all, func(_ string, c nft.Chain) bool { return c.Rules == nil })
+	return all
 }
 
 // The addresses of an IP header, in their order.

@@ -16,7 +16,7 @@ type monitor struct {
 }
 
 func startMonitor(k *kernel, changed func()) (*monitor, error) {
-	socket, err := netlink.Dial(unix.NETLINK_NETFILTER, &netlink.Config{NetNS: k.namespace, Groups: 1 << (unix.NFNLGRP_NFTABLES - 1)})
+	socket, err := netlink.Dial(unix.NETLINK_NETFILTER, &netlink.Config{NetNS: k.Namespace, Groups: 1 << (unix.NFNLGRP_NFTABLES - 1)})
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func startMonitor(k *kernel, changed func()) (*monitor, error) {
 			}
 
 			for _, message := range messages {
-				byAnotherProgram := message.Header.PID != k.port.Load()
+				byAnotherProgram := message.Header.PID != k.Port()
 				if byAnotherProgram && namesOurTable(message) {
 					changed()
 				}

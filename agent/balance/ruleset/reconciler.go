@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/drift"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
@@ -105,7 +106,7 @@ func New(c Config) *Reconciler {
 		wake:    make(chan struct{}, 1),
 		desired: newDesired(),
 		filters: newFilters(),
-		kernel:  kernel{namespace: c.Namespace},
+		kernel:  kernel{nft.Conn{Namespace: c.Namespace}},
 	}
 	r.watch = drift.Watch{
 		Counters: &r.counters,
@@ -398,5 +399,5 @@ func (r *Reconciler) Close() {
 	defer r.mu.Unlock()
 	r.suspended = true
 	r.setMonitor(false)
-	r.kernel.close()
+	r.kernel.Close()
 }

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/sockdiag"
 )
 
@@ -117,15 +118,15 @@ func (k *Kernel) reviewClaims() {
 	}
 }
 
-func (k *Kernel) withdraw(t table, withdrawn []connection, dead []sockdiag.Socket) {
+func (k *Kernel) withdraw(t nft.Table, withdrawn []connection, dead []sockdiag.Socket) {
 	var keys [][]byte
 	for _, id := range withdrawn {
 		keys = append(keys, id.key())
 	}
 
-	tx := transaction{table: t}
-	tx.deleteElements(listedSet, keys)
-	if tx.commit(k.netfilter) != nil {
+	tx := nft.Transaction{Table: t}
+	tx.DeleteElements(listedSet, keys)
+	if tx.Commit(k.netfilter) != nil {
 		return
 	}
 	for _, id := range withdrawn {

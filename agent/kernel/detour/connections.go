@@ -59,13 +59,13 @@ func (k *Kernel) Count(name string, except ...Ports) (count int, _ error) {
 	var drain *kept
 	var vips map[netip.Addr]bool
 	local := map[netip.Addr]bool{}
-	err := k.withSockets(func() error {
+	err := k.withInterfaces(func(host interfaces) error {
 		if drain = k.keeping[name]; drain == nil {
 			return fmt.Errorf("the VIPs of %s are not kept", name)
 		}
 
 		vips = addressesOf(drain.vips)
-		for _, l := range k.cache.last { // Keep has read them
+		for _, l := range host {
 			for _, a := range l.addresses {
 				local[addressOf(a)] = true
 			}

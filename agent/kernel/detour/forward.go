@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 )
 
 // hop is where the packets of a VIP are passed to, and the index of the interface that leads there.
@@ -106,11 +108,11 @@ func (k *Kernel) Forward(name string, f Forwarding) error {
 	})
 }
 
-func (k *Kernel) forward(t table, p plan, host interfaces, interrupted func()) error {
+func (k *Kernel) forward(t nft.Table, p plan, host interfaces, interrupted func()) error {
 	if len(p.hops) == 0 {
 		return k.stopForwarding(t)
 	}
-	if t.hasElement(k.netfilter, fullSet, []byte{unix.IPPROTO_TCP}) {
+	if t.HasElement(k.netfilter, fullSet, []byte{unix.IPPROTO_TCP}) {
 		return ErrFull
 	}
 
@@ -144,27 +146,27 @@ func (k *Kernel) forward(t table, p plan, host interfaces, interrupted func()) e
 	return k.renew(t, p)
 }
 
-func (k *Kernel) noteSYNs(t table, p plan, intact bool) error {
-	tx := &transaction{table: t}
+func (k *Kernel) noteSYNs(t nft.Table, p plan, intact bool) error {
+	tx := &nft.Transaction{Table: t}
 	if !intact {
 		p.replaceTable(tx, k.Capacity)
 	}
 
-	tx.addDynamicSet(listedSet, p.keyType(), k.Capacity)
+	tx.AddDynamicSet(listedSet, p.keyType(), k.Capacity)
 	p.writeSort(tx, p.except)
 	for _, d := range p.devices {
-		if !intact || !t.hasChain(k.netfilter, d.chain()) {
+		if !intact || !t.HasChain(k.netfilter, d.chain()) {
 			p.writeHook(tx, d)
 		}
 	}
 	for _, set := range leaseSets {
-		tx.addElements(set, p.leases())
+		tx.AddElements(set, p.leases())
 	}
-	return tx.commit(k.netfilter)
+	return tx.Commit(k.netfilter)
 }
 
 // passOthers adds this host's connections to listedSet, and starts passing on the others.
-func (k *Kernel) passOthers(t table, p plan, noting time.Time, startOver bool) error {
+func (k *Kernel) passOthers(t nft.Table, p plan, noting time.Time, startOver bool) error {
 	own, err := k.census.since(noting, p.vips())
 	if err != nil {
 		return err
@@ -176,27 +178,27 @@ func (k *Kernel) passOthers(t table, p plan, noting time.Time, startOver bool) e
 		keys = append(keys, c.key())
 	}
 
-	tx := &transaction{table: t}
+	tx := &nft.Transaction{Table: t}
 	if startOver {
-		tx.emptySet(ownSet)
-		tx.emptySet(listedSet)
+		tx.EmptySet(ownSet)
+		tx.EmptySet(listedSet)
 	}
-	tx.addElements(listedSet, keys)
+	tx.AddElements(listedSet, keys)
 	p.writePass(tx, p.hops)
 
-	err = tx.commit(k.netfilter)
+	err = tx.Commit(k.netfilter)
 	if errors.Is(err, unix.ENFILE) {
 		return ErrFull
 	}
 	return err
 }
 
-func (k *Kernel) renew(t table, p plan) error {
+func (k *Kernel) renew(t nft.Table, p plan) error {
 	for _, set := range leaseSets {
-		tx := transaction{table: t}
-		tx.renewElements(set, p.leases())
+		tx := nft.Transaction{Table: t}
+		tx.RenewElements(set, p.leases())
 
-		err := tx.commit(k.netfilter)
+		err := tx.Commit(k.netfilter)
 		if errors.Is(err, unix.ENOENT) {
 			return errors.New("the forwarding rules have expired or were removed")
 		}
@@ -217,8 +219,8 @@ func (k *Kernel) StopForwarding(name string) error {
 	})
 }
 
-func (k *Kernel) stopForwarding(t table) error {
+func (k *Kernel) stopForwarding(t nft.Table) error {
 	delete(k.forwarding, t)
 	delete(k.prepared, t)
-	return t.remove(k.netfilter)
+	return t.Remove(k.netfilter)
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 )
 
 // The successor has one netdev table for each drain and family. Its hooks precede conntrack, the reverse path filter and
@@ -53,8 +55,8 @@ var families = []*family{
 
 func (f *family) contains(a netip.Addr) bool { return a.BitLen() == 8*int(f.address.Bytes) }
 
-func (f *family) table(drain string) table {
-	return table{nftables.TableFamilyNetdev, tablePrefix + f.name + "-" + drain}
+func (f *family) table(drain string) nft.Table {
+	return nft.Table{Family: nftables.TableFamilyNetdev, Name: tablePrefix + f.name + "-" + drain}
 }
 
 func (f *family) matches() []expr.Any {
@@ -114,28 +116,28 @@ func (f *family) keyType() nftables.SetDatatype {
 }
 
 // replaceTable leaves a table with empty sets and an empty passChain.
-func (f *family) replaceTable(tx *transaction, capacity uint32) {
-	tx.addTable()
-	tx.add(unix.NFT_MSG_DELTABLE, 0)
-	tx.addTable()
+func (f *family) replaceTable(tx *nft.Transaction, capacity uint32) {
+	tx.AddTable()
+	tx.DeleteTable()
+	tx.AddTable()
 
-	tx.addDynamicSet(ownSet, f.keyType(), capacity)
-	tx.addDynamicSet(fullSet, nftables.TypeInetProto, 1)
+	tx.AddDynamicSet(ownSet, f.keyType(), capacity)
+	tx.AddDynamicSet(fullSet, nftables.TypeInetProto, 1)
 	for _, set := range leaseSets {
-		tx.addExpiringSet(set, f.address, Lease)
+		tx.AddExpiringSet(set, f.address, Lease)
 	}
-	tx.addCounter()
-	tx.emptyChain(passChain)
+	tx.AddCounter(counterName)
+	tx.EmptyChain(passChain)
 }
 
-func (f *family) writeHook(tx *transaction, d device) {
-	tx.emptyChain(d.chain(), hookAt(unix.NF_NETDEV_INGRESS, actingPriority, text(unix.NFTA_HOOK_DEV, d.name)))
+func (f *family) writeHook(tx *nft.Transaction, d device) {
+	tx.EmptyChain(d.chain(), nft.Ingress(d.name, actingPriority))
 	for _, set := range leaseSets {
-		tx.addRule(d.chain(), slices.Concat(isForThisHost(), f.matches(), f.destination().in(set), goTo(sortChain)))
+		tx.AddRule(d.chain(), slices.Concat(isForThisHost(), f.matches(), f.destination().in(set), goTo(sortChain)))
 	}
 }
 
-func (f *family) writeSort(tx *transaction, except []Ports) {
+func (f *family) writeSort(tx *nft.Transaction, except []Ports) {
 	const flagsAt, synFlag = 13, 2
 
 	segment := f.segment()
@@ -144,8 +146,8 @@ func (f *family) writeSort(tx *transaction, except []Ports) {
 		kinds = append(kinds, f.icmpError(icmpType))
 	}
 
-	tx.emptyChain(sortChain)
-	rule := func(parts ...[]expr.Any) { tx.addRule(sortChain, slices.Concat(parts...)) }
+	tx.EmptyChain(sortChain)
+	rule := func(parts ...[]expr.Any) { tx.AddRule(sortChain, slices.Concat(parts...)) }
 	accept := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}
 	protocol := []expr.Any{&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}}
 
@@ -173,19 +175,14 @@ func (f *family) writeSort(tx *transaction, except []Ports) {
 
 // writePass uses the form of fwd that resolves the neighbor and decrements the TTL. Most kernels let the TTL wrap around, so
 // a rule ends a loop. It drops the packet, because this host would respond with a reset.
-func (f *family) writePass(tx *transaction, hops []hop) {
-	const addressAttribute, familyAttribute = 2, 3 // NFTA_FWD_SREG_ADDR, NFTA_FWD_NFPROTO
-
-	forward := nested(unix.NFTA_LIST_ELEM, text(unix.NFTA_EXPR_NAME, "fwd"),
-		nested(unix.NFTA_EXPR_DATA, number(unix.NFTA_FWD_SREG_DEV, 1), number(addressAttribute, 2), number(familyAttribute, f.netfilter)))
-
-	tx.emptyChain(passChain)
-	tx.addRule(passChain, slices.Concat(f.matches(), inNetworkHeader(f.hopLimitAt, 1).isAtMost(1), drop()))
-	tx.addRule(passChain, slices.Concat(f.segment().matches, count()))
+func (f *family) writePass(tx *nft.Transaction, hops []hop) {
+	tx.EmptyChain(passChain)
+	tx.AddRule(passChain, slices.Concat(f.matches(), inNetworkHeader(f.hopLimitAt, 1).isAtMost(1), drop()))
+	tx.AddRule(passChain, slices.Concat(f.segment().matches, count()))
 	for _, h := range hops {
-		tx.addRule(passChain, slices.Concat(f.matches(), f.destination().is(h.vip.AsSlice()...), []expr.Any{
+		tx.AddRule(passChain, slices.Concat(f.matches(), f.destination().is(h.vip.AsSlice()...), []expr.Any{
 			&expr.Immediate{Register: 1, Data: nl.Uint32Attr(uint32(h.index))},
 			&expr.Immediate{Register: 2, Data: h.to.AsSlice()},
-		}), forward)
+		}), nft.Forward(f.netfilter))
 	}
 }

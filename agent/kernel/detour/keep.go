@@ -13,6 +13,8 @@ import (
 	"github.com/mdlayher/arp"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 )
 
 // The former holder keeps a copy of each VIP on the loopback interface, with a lifetime. NDP ignores the addresses of other
@@ -37,7 +39,9 @@ type kept struct {
 	internal map[connection]bool
 }
 
-func arpTable(drain string) table { return table{nftables.TableFamilyARP, tablePrefix + drain} }
+func arpTable(drain string) nft.Table {
+	return nft.Table{Family: nftables.TableFamilyARP, Name: tablePrefix + drain}
+}
 
 // Keep implements Network.
 func (k *Kernel) Keep(name string, vips []VIP) error {
@@ -90,7 +94,7 @@ func (k *Kernel) Release(name string) error {
 		if err := k.removeCopies(host, func(a netip.Addr) bool { return vips[a] }); err != nil {
 			return err
 		}
-		return errors.Join(arpTable(name).remove(k.netfilter), arrivalsTable(name).remove(k.netfilter))
+		return errors.Join(arpTable(name).Remove(k.netfilter), arrivalsTable(name).Remove(k.netfilter))
 	})
 }
 
@@ -105,7 +109,7 @@ func (k *Kernel) addCopies(host interfaces, vips []VIP) error {
 
 	for vip := range missing {
 		if !slices.ContainsFunc(host.loopbackAddresses(), func(a netlink.Addr) bool { return addressOf(a) == vip }) {
-			k.cache.invalidate()
+			k.cache.Invalidate()
 		}
 
 		// With this scope and no preferred lifetime, new connections to other hosts do not use the copy as their source.
@@ -176,12 +180,12 @@ func (k *Kernel) writeARPTable(name string, host interfaces) error {
 		return nil
 	}
 
-	tx := transaction{table: arpTable(name)}
-	tx.addTable()
-	tx.addExpiringSet(mutedSet, nftables.TypeIPAddr, muteTimeout)
-	tx.emptySet(mutedSet)
-	tx.emptyChain(muteChain, hookAt(arpOutput, actingPriority))
-	tx.addRule(muteChain, slices.Concat(operation.is(0, byte(arp.OperationReply)), sender.in(mutedSet), drop()))
+	tx := nft.Transaction{Table: arpTable(name)}
+	tx.AddTable()
+	tx.AddExpiringSet(mutedSet, nftables.TypeIPAddr, muteTimeout)
+	tx.EmptySet(mutedSet)
+	tx.EmptyChain(muteChain, nft.HookAt(arpOutput, actingPriority))
+	tx.AddRule(muteChain, slices.Concat(operation.is(0, byte(arp.OperationReply)), sender.in(mutedSet), drop()))
 
 	// A request from the VIP would direct the neighbor's packets for the VIP here, too.
 	sources := drain.toMute(host)
@@ -191,11 +195,11 @@ func (k *Kernel) writeARPTable(name string, host interfaces) error {
 			action = drop()
 		}
 
-		tx.addElements(mutedSet, [][]byte{vip.AsSlice()})
-		tx.addRule(muteChain, slices.Concat(sender.is(vip.AsSlice()...), sender.in(mutedSet), action))
+		tx.AddElements(mutedSet, [][]byte{vip.AsSlice()})
+		tx.AddRule(muteChain, slices.Concat(sender.is(vip.AsSlice()...), sender.in(mutedSet), action))
 	}
 
-	if err := tx.commit(k.netfilter); err != nil {
+	if err := tx.Commit(k.netfilter); err != nil {
 		return err
 	}
 	drain.muted = sources

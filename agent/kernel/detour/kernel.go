@@ -10,12 +10,16 @@ import (
 	"time"
 
 	"github.com/google/nftables"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 )
 
 const (
 	tablePrefix = "lvs-drain-"
 	// defaultCapacity takes about 100 MB of kernel memory when it is used up.
 	defaultCapacity = 1_000_000
+	// The host's filters at the default priority come first, and a packet is counted even if it is passed on again.
+	countingPriority, actingPriority = 9, 10
 )
 
 // Kernel is the Network of the caller's network namespace. It needs CAP_NET_ADMIN.
@@ -30,8 +34,8 @@ type Kernel struct {
 
 	mu sync.Mutex
 	*sockets
-	prepared   map[table]preparation
-	forwarding map[table]plan
+	prepared   map[nft.Table]preparation
+	forwarding map[nft.Table]plan
 	keeping    map[string]*kept
 	// reviewed is when the claims were last checked.
 	reviewed time.Time
@@ -42,8 +46,8 @@ func NewKernel() *Kernel {
 	return &Kernel{
 		Capacity:   defaultCapacity,
 		census:     census{list: listConnections},
-		prepared:   map[table]preparation{},
-		forwarding: map[table]plan{},
+		prepared:   map[nft.Table]preparation{},
+		forwarding: map[nft.Table]plan{},
 		keeping:    map[string]*kept{},
 	}
 }
@@ -82,7 +86,7 @@ func (k *Kernel) withSockets(do func() error) (err error) {
 
 func (k *Kernel) withInterfaces(do func(interfaces) error) error {
 	return k.withSockets(func() error {
-		host, err := k.cache.read(k.routing)
+		host, err := k.cache.Get()
 		if err != nil {
 			return err
 		}
@@ -98,7 +102,7 @@ func (k *Kernel) react(handle func(interfaces)) {
 	if k.sockets == nil {
 		return
 	}
-	if host, err := k.cache.read(k.routing); err == nil { // otherwise the next renewal catches up
+	if host, err := k.cache.Get(); err == nil { // otherwise the next renewal catches up
 		handle(host)
 	}
 }
@@ -121,8 +125,8 @@ func (k *Kernel) Sweep() error {
 		}
 
 		for _, found := range tables {
-			if t := (table{found.Family, found.Name}); strings.HasPrefix(t.name, tablePrefix) && !slices.Contains(inUse, t) {
-				err = errors.Join(err, t.remove(k.netfilter))
+			if t := (nft.Table{Family: found.Family, Name: found.Name}); strings.HasPrefix(t.Name, tablePrefix) && !slices.Contains(inUse, t) {
+				err = errors.Join(err, t.Remove(k.netfilter))
 			}
 		}
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/vishvananda/netns"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nlbatch"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/sockdiag"
 )
@@ -35,13 +36,13 @@ func (*Kernel) Preload() error {
 func rehearseRules(conn *nlbatch.Conn) error {
 	ipv4, nowhere := families[0], netip.IPv4Unspecified()
 
-	tx := &transaction{table: table{nftables.TableFamilyNetdev, tablePrefix + "preload"}}
+	tx := &nft.Transaction{Table: nft.Table{Family: nftables.TableFamilyNetdev, Name: tablePrefix + "preload"}}
 	ipv4.replaceTable(tx, 1)
-	tx.addDynamicSet(listedSet, ipv4.keyType(), 1)
+	tx.AddDynamicSet(listedSet, ipv4.keyType(), 1)
 	ipv4.writeSort(tx, []Ports{{Address: nowhere}})
 	ipv4.writePass(tx, []hop{{vip: nowhere, to: nowhere, index: loopbackIndex}})
-	tx.add(unix.NFT_MSG_DELTABLE, 0)
-	return tx.commit(conn)
+	tx.DeleteTable()
+	return tx.Commit(conn)
 }
 
 // preloadConntrack loads the netlink interface that lists published ports, if the host tracks connections.
@@ -56,5 +57,5 @@ func preloadConntrack(conn *nlbatch.Conn) {
 	r.Add(unix.NFNL_SUBSYS_CTNETLINK<<8|getStatistics, 0, func(b []byte) []byte {
 		return append(b, unix.AF_UNSPEC, unix.NFNETLINK_V0, 0, 0)
 	})
-	_ = conn.Exchange(context.Background(), r, firstReply) // drains work without that module
+	_ = conn.Exchange(context.Background(), r, func(nlbatch.Reply) (last bool, _ error) { return true, nil }) // drains work without that module
 }

@@ -3,6 +3,8 @@ package detour
 import (
 	"slices"
 	"time"
+
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 )
 
 // preparation is a table that has noted the SYNs of a plan since a time, but passes nothing on yet.
@@ -32,7 +34,7 @@ func (k *Kernel) Prepare(name string, f Forwarding) {
 }
 
 // ensureNoting returns a time since which a table has noted all SYNs.
-func (k *Kernel) ensureNoting(t table, p plan, intact bool) (time.Time, error) {
+func (k *Kernel) ensureNoting(t nft.Table, p plan, intact bool) (time.Time, error) {
 	prepared := k.prepared[t]
 	delete(k.prepared, t)
 	if intact && p.equal(prepared.plan) {
@@ -43,6 +45,6 @@ func (k *Kernel) ensureNoting(t table, p plan, intact bool) (time.Time, error) {
 	return time.Now(), err
 }
 
-func (k *Kernel) isLeased(t table, p plan) bool {
-	return slices.ContainsFunc(p.leases(), func(key []byte) bool { return t.hasElement(k.netfilter, leaseSets[0], key) })
+func (k *Kernel) isLeased(t nft.Table, p plan) bool {
+	return slices.ContainsFunc(p.leases(), func(key []byte) bool { return t.HasElement(k.netfilter, leaseSets[0], key) })
 }

@@ -16,13 +16,13 @@ func deletesDrainTable(m netlink.Message) bool {
 
 func (k *Kernel) restoreTables(host interfaces) {
 	for t, p := range k.forwarding {
-		if p.flushed != nil && !t.has(k.netfilter, unix.NFT_MSG_GETTABLE) {
+		if p.flushed != nil && !t.Exists(k.netfilter) {
 			p.flushed()
 		}
 	}
 
 	for name := range k.keeping {
-		if !arpTable(name).has(k.netfilter, unix.NFT_MSG_GETTABLE) {
+		if !arpTable(name).Exists(k.netfilter) {
 			_ = k.mute(name, host) // the next Keep tries again, and reports a failure
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nlbatch"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rtwatch"
 )
 
 const (
@@ -28,7 +29,7 @@ type sockets struct {
 	events    *rawnetlink.Conn
 	// tables is nil if the events of nftables are unavailable.
 	tables *rawnetlink.Conn
-	cache  *interfaceCache
+	cache  *rtwatch.Cache[interfaces]
 }
 
 // openSockets also starts to call changed after changes of interfaces and their IPv4 addresses, and flushed after the
@@ -53,13 +54,9 @@ func openSockets(changed, flushed func()) (*sockets, error) {
 		return nil, fmt.Errorf("watch the network interfaces: %w", err)
 	}
 
-	cache, err := openInterfaceCache()
-	if err != nil {
-		netfilter.Close()
-		routing.Close()
-		_ = events.Close() // it only receives
-		return nil, fmt.Errorf("watch the network interfaces: %w", err)
-	}
+	// The cache spares each of many drains a list of the addresses of all others.
+	cache := rtwatch.NewCache(rtwatch.Links|rtwatch.Addresses, func() (interfaces, error) { return readInterfaces(routing) })
+	cache.Ignore(renewsCopy)
 
 	s := &sockets{netfilter: netfilter, routing: routing, events: events, cache: cache}
 	go watch(events, isNotAboutLoopback, changed)
@@ -74,7 +71,7 @@ func openSockets(changed, flushed func()) (*sockets, error) {
 func (s *sockets) close() {
 	s.netfilter.Close()
 	s.routing.Close()
-	s.cache.close()
+	s.cache.Close()
 	_ = s.events.Close() // it only receives
 	if s.tables != nil {
 		_ = s.tables.Close() // likewise
@@ -111,4 +108,12 @@ func watch(events *rawnetlink.Conn, matters func(rawnetlink.Message) bool, handl
 func isNotAboutLoopback(m rawnetlink.Message) bool {
 	const indexAt = 4 // in both ifinfomsg and ifaddrmsg
 	return len(m.Data) >= indexAt+4 && binary.NativeEndian.Uint32(m.Data[indexAt:]) != loopbackIndex
+}
+
+// renewsCopy is also true for a new copy, so addCopies invalidates the cache itself.
+func renewsCopy(h rtwatch.Head) bool {
+	const typeAt, flagsAt, indexAt = 4, unix.SizeofNlMsghdr + 2, unix.SizeofNlMsghdr + 4
+
+	return binary.NativeEndian.Uint16(h[typeAt:]) == unix.RTM_NEWADDR &&
+		binary.NativeEndian.Uint32(h[indexAt:]) == loopbackIndex && h[flagsAt]&unix.IFA_F_PERMANENT == 0
 }

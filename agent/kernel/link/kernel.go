@@ -124,7 +124,8 @@ func openKernelDevice(virtual *virtualLinks) (kernelDevice, error) {
 func (k *Kernel) Close() error {
 	k.setRenewalSuspended(true)
 	k.netlink.close()
-	return errors.Join(k.filter.close(), k.closeAnnouncers())
+	k.filter.close()
+	return k.closeAnnouncers()
 }
 
 func (d kernelDevice) close() {

@@ -1,7 +1,6 @@
 package link
 
 import (
-	"bytes"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -9,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"github.com/google/nftables"
-	"github.com/mdlayher/netlink"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/internal/hostinfo/kmod"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -18,9 +17,8 @@ import (
 // packetFilter uses a dedicated nftables table to drop packets to some local addresses. The host still needs those
 // addresses to reply to ARP and neighbor solicitations. packet_filter_rules.go has what passes.
 type packetFilter struct {
-	mu sync.Mutex
-	// conn is opened at the first use, because not every kernel has nftables.
-	conn *nftables.Conn
+	mu   sync.Mutex
+	conn nft.Conn
 	// empty is set if the table is known not to exist.
 	empty bool
 	// services is the last argument of AdmitServices.
@@ -49,13 +47,10 @@ func (c closedAddresses) sets(table *nftables.Table) map[*nftables.Set][]netip.A
 	return sets
 }
 
-const (
-	filterTable = "lvs-agent"
-	// filterPriority follows the hooks of IPVS at 98 and 99, which take the packets that they forward.
-	filterPriority = 110
-	// filterBuffer has room for the rules of thousands of virtual servers, which are one transaction.
-	filterBuffer = 16 << 20
-)
+// filterPriority follows the hooks of IPVS at 98 and 99, which take the packets that they forward.
+const filterPriority = 110
+
+func filterTable() nft.Table { return nft.Table{Family: nftables.TableFamilyINet, Name: "lvs-agent"} }
 
 // DropPacketsTo implements vrrp.PacketFilter. Nobody has asked for withoutSSH, so a kernel that cannot do that is no error.
 func (k *Kernel) DropPacketsTo(addresses, withoutSSH []netip.Addr) error {
@@ -89,12 +84,12 @@ func (k *Kernel) AdmitServices(d spec.Desired) error {
 
 // write makes the table match. The caller holds mu.
 func (f *packetFilter) write(closed closedAddresses, openings []opening) error {
-	existing, err := f.findTable()
+	presence, err := f.conn.Find(filterTable())
 	if err == nil {
-		err = f.replaceTable(closed, filterChains(openings, len(closed.ssh) > 0), existing)
+		err = f.replaceTable(presence, closed, filterChains(openings, len(closed.ssh) > 0))
 	}
 
-	if lacksNftables := err != nil && existing == nil; lacksNftables && len(closed.all) == 0 {
+	if lacksNftables := err != nil && presence == nft.Absent; lacksNftables && len(closed.all) == 0 {
 		if len(closed.ssh) > 0 {
 			f.unsupported.Store(true)
 		}
@@ -109,111 +104,58 @@ func (f *packetFilter) write(closed closedAddresses, openings []opening) error {
 	return nil
 }
 
-// findTable returns our table, or nil.
-func (f *packetFilter) findTable() (_ *nftables.Table, err error) {
-	if f.conn == nil {
-		f.conn, err = nftables.New(nftables.AsLasting(), nftables.WithSockOptions(enlargeBuffers))
-		if err != nil {
-			return nil, err
-		}
+// replaceTable writes only if the table differs.
+func (f *packetFilter) replaceTable(presence nft.Presence, closed closedAddresses, chains nft.Chains) error {
+	switch {
+	case closed.isEmpty() && presence == nft.Absent:
+		return nil
+	case closed.isEmpty():
+		return f.conn.Delete(filterTable())
+	case presence == nft.Active && f.has(closed, chains):
+		return nil
 	}
 
-	tables, err := f.conn.ListTablesOfFamily(nftables.TableFamilyINet)
-	if i := slices.IndexFunc(tables, func(t *nftables.Table) bool { return t.Name == filterTable }); i >= 0 {
-		return tables[i], nil
-	}
-	return nil, err
-}
-
-func enlargeBuffers(socket *netlink.Conn) error {
-	_, _ = socket.SetWriteBuffer(filterBuffer), socket.SetReadBuffer(filterBuffer) // the defaults suit small tables
-	return nil
-}
-
-// replaceTable creates the table for these addresses. If the table exists and differs, it is deleted first.
-func (f *packetFilter) replaceTable(closed closedAddresses, chains []filterChain, existing *nftables.Table) error {
-	table := &nftables.Table{Name: filterTable, Family: nftables.TableFamilyINet}
-	if existing != nil {
-		isDormant := existing.Flags&nftables.TableFlagDormant != 0
-		if !closed.isEmpty() && !isDormant && f.hasRules(table, chains) && f.hasAddresses(table, closed) {
-			return nil
-		}
-		f.conn.DelTable(table)
-	}
-
-	if !closed.isEmpty() {
-		if err := f.addTable(table, closed, chains); err != nil {
-			return err
-		}
-	}
-	return f.conn.Flush() // one transaction, so there is no moment without a filter
-}
-
-func (f *packetFilter) hasRules(table *nftables.Table, chains []filterChain) bool {
-	isSame := func(has *nftables.Rule, wants filterRule) bool { return bytes.Equal(has.UserData, wants.userData()) }
-
-	for _, chain := range chains {
-		rules, err := f.conn.GetRules(table, &nftables.Chain{Name: chain.name, Table: table})
-		if err != nil || !slices.EqualFunc(rules, chain.rules, isSame) {
-			return false
-		}
-	}
-	return true
-}
-
-func (f *packetFilter) hasAddresses(table *nftables.Table, closed closedAddresses) bool {
-	for set, want := range closed.sets(table) {
-		elements, err := f.conn.GetSetElements(&nftables.Set{Table: table, Name: set.Name})
-
-		var has []netip.Addr
-		for _, e := range elements {
-			if ip, ok := netip.AddrFromSlice(e.Key); ok {
-				has = append(has, ip)
+	return f.conn.Replace(filterTable(), func(c *nftables.Conn, table *nftables.Table) error {
+		for set, addresses := range closed.sets(table) {
+			var elements []nftables.SetElement
+			for _, ip := range addresses {
+				elements = append(elements, nftables.SetElement{Key: ip.AsSlice()})
+			}
+			if err := c.AddSet(set, elements); err != nil {
+				return err
 			}
 		}
-		if err != nil || !slices.Equal(sortedAddrs(has), want) {
-			return false
-		}
-	}
-	return true
+
+		chains.Queue(c, table)
+		return nil
+	})
 }
 
-func (f *packetFilter) addTable(table *nftables.Table, closed closedAddresses, chains []filterChain) error {
-	f.conn.AddTable(table)
-	for set, addresses := range closed.sets(table) {
-		var elements []nftables.SetElement
-		for _, ip := range addresses {
-			elements = append(elements, nftables.SetElement{Key: ip.AsSlice()})
-		}
-		if err := f.conn.AddSet(set, elements); err != nil {
+// has is false if the table cannot be read. The write that follows then reports why.
+func (f *packetFilter) has(closed closedAddresses, chains nft.Chains) bool {
+	matches, _ := f.conn.HasChains(filterTable(), chains)
+
+	for set, want := range closed.sets(filterTable().Ref()) {
+		var has []netip.Addr
+		err := f.conn.Do(func(c *nftables.Conn) error {
+			elements, err := c.GetSetElements(&nftables.Set{Table: set.Table, Name: set.Name})
+			for _, e := range elements {
+				ip, _ := netip.AddrFromSlice(e.Key) // an invalid one differs
+				has = append(has, ip)
+			}
 			return err
-		}
+		})
+		matches = matches && err == nil && slices.Equal(sortedAddrs(has), want)
 	}
-
-	for _, c := range chains {
-		chain := &nftables.Chain{Name: c.name, Table: table}
-		if c.hooked {
-			chain.Type, chain.Hooknum = nftables.ChainTypeFilter, nftables.ChainHookInput
-			chain.Priority = nftables.ChainPriorityRef(filterPriority)
-		}
-
-		f.conn.AddChain(chain)
-		for _, r := range c.rules {
-			f.conn.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: r.expressions, UserData: r.userData()})
-		}
-	}
-	return nil
+	return matches
 }
 
 func sortedAddrs(list []netip.Addr) []netip.Addr {
 	return slices.SortedFunc(slices.Values(list), netip.Addr.Compare)
 }
 
-func (f *packetFilter) close() error {
+func (f *packetFilter) close() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.conn == nil {
-		return nil
-	}
-	return f.conn.CloseLasting()
+	f.conn.Close()
 }

@@ -11,9 +11,9 @@ import (
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
-	"github.com/google/nftables/userdata"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -101,66 +101,54 @@ func familyFilters() map[spec.Family]familyFilter {
 // destinationPort has the same offset in TCP, UDP and SCTP.
 const destinationPort = 2
 
-type filterChain struct {
-	name   string
-	hooked bool
-	rules  []filterRule
+func ruleOf(comment string, parts ...[]expr.Any) nft.Rule {
+	return nft.Rule{Comment: comment, Expressions: slices.Concat(parts...)}
 }
 
-// filterRule is recognized by its comment, which has to change whenever the expressions do.
-type filterRule struct {
-	comment     string
-	expressions []expr.Any
-}
-
-func (r filterRule) userData() []byte {
-	return userdata.AppendString(nil, userdata.TypeComment, r.comment)
-}
-
-func accept(comment string, match ...[]expr.Any) filterRule {
-	return filterRule{comment, append(slices.Concat(match...), &expr.Verdict{Kind: expr.VerdictAccept})}
+func accept(comment string, match ...[]expr.Any) nft.Rule {
+	return ruleOf(comment, slices.Concat(match...), []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}})
 }
 
 // filterChains returns the chain for the packets to the addresses, and the one that leads there.
-func filterChains(openings []opening, closesSSH bool) []filterChain {
+func filterChains(openings []opening, closesSSH bool) nft.Chains {
 	lo := make([]byte, unix.IFNAMSIZ)
 	copy(lo, "lo")
 
 	// RFC 9568 §6.1 requires neighbor discovery.
 	const solicitation, advertisement = 135, 136
 	ipv6 := familyFilters()[spec.IPv6]
-	toVIP := filterChain{name: "to-vip", rules: []filterRule{
+	toVIP := nft.Chain{Rules: []nft.Rule{
 		accept("from this host", equals(expr.MetaKeyIIFNAME, lo)),
 		accept("neighbor solicitation", ipv6.icmpOfType(solicitation)),
 		accept("neighbor advertisement", ipv6.icmpOfType(advertisement)),
 	}}
 	for _, o := range openings {
-		toVIP.rules = append(toVIP.rules, o.rule())
+		toVIP.Rules = append(toVIP.Rules, o.rule())
 	}
 
-	input := filterChain{name: "refused", hooked: true}
+	input := nft.Chain{Type: nftables.ChainTypeFilter, Hook: nftables.ChainHookInput, Priority: filterPriority}
 	for _, family := range []spec.Family{spec.IPv4, spec.IPv6} {
 		f := familyFilters()[family]
-		leave := &expr.Verdict{Kind: expr.VerdictGoto, Chain: toVIP.name}
-		input.rules = append(input.rules, filterRule{"to an " + string(family) + " VIP", append(f.inSet(f.destination), leave)})
+		leave := &expr.Verdict{Kind: expr.VerdictGoto, Chain: "to-vip"}
+		input.Rules = append(input.Rules, ruleOf("to an "+string(family)+" VIP", append(f.inSet(f.destination), leave)))
 		if closesSSH {
-			input.rules = append(input.rules, f.sshRule(family, lo))
+			input.Rules = append(input.Rules, f.sshRule(family, lo))
 		}
 
 		if len(openings) > 0 {
-			toVIP.rules = append(toVIP.rules, f.serviceRules()...)
+			toVIP.Rules = append(toVIP.Rules, f.serviceRules()...)
 		}
 	}
 
-	toVIP.rules = append(toVIP.rules, filterRule{"accept_mode = false", []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}})
-	return []filterChain{toVIP, input}
+	toVIP.Rules = append(toVIP.Rules, ruleOf("accept_mode = false", []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}))
+	return nft.Chains{"to-vip": toVIP, "refused": input}
 }
 
 // sshRule drops only the first packet, so that the session which applies the rule survives it.
-func (f familyFilter) sshRule(family spec.Family, lo []byte) filterRule {
+func (f familyFilter) sshRule(family spec.Family, lo []byte) nft.Rule {
 	const flagsAt, syn, ack = 13, 0x02, 0x10
 
-	return filterRule{"SSH on an " + string(family) + " VIP that only balances", slices.Concat(
+	return ruleOf("SSH on an "+string(family)+" VIP that only balances",
 		equals(expr.MetaKeyL4PROTO, []byte{unix.IPPROTO_TCP}),
 		[]expr.Any{
 			&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseTransportHeader, Offset: destinationPort, Len: 2},
@@ -173,20 +161,20 @@ func (f familyFilter) sshRule(family spec.Family, lo []byte) filterRule {
 		},
 		f.loadAddress(f.destination),
 		[]expr.Any{&expr.Lookup{SourceRegister: 1, SetName: f.sshSet}, &expr.Verdict{Kind: expr.VerdictDrop}},
-	)}
+	)
 }
 
 // serviceRules admits what virtual servers need besides their ports. A local server needs ICMP errors to find the path MTU. A local
 // client connects from the VIP, so its responses go from the VIP to the VIP.
-func (f familyFilter) serviceRules() []filterRule {
-	rules := []filterRule{accept("response to a local client", f.inSet(f.source))}
+func (f familyFilter) serviceRules() []nft.Rule {
+	rules := []nft.Rule{accept("response to a local client", f.inSet(f.source))}
 	for _, kind := range f.icmpErrors {
 		rules = append(rules, accept(fmt.Sprintf("ICMP error %d", kind), f.icmpOfType(kind)))
 	}
 	return rules
 }
 
-func (o opening) rule() filterRule {
+func (o opening) rule() nft.Rule {
 	if o.mark != 0 {
 		return accept(fmt.Sprintf("mark %d", o.mark), equals(expr.MetaKeyMARK, binary.NativeEndian.AppendUint32(nil, o.mark)))
 	}

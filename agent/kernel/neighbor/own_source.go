@@ -14,6 +14,7 @@ import (
 	"golang.org/x/net/ipv6"
 	"golang.org/x/sys/unix"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/nft"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -28,7 +29,7 @@ const arpOutput = 1
 //
 // With IPv6, such a packet waits until the caller solicits the neighbor, which Recent lists.
 func (k *Kernel) UseOwnSource(interfaces map[spec.Family][]string) error {
-	var arpRules, ndpRules [][]expr.Any
+	var arpRules, ndpRules []nft.Rule
 	for family, names := range interfaces {
 		for _, iface := range names {
 			from, err := k.senderOn(iface, 0)
@@ -37,12 +38,12 @@ func (k *Kernel) UseOwnSource(interfaces map[spec.Family][]string) error {
 			}
 
 			if family == spec.IPv6 {
-				ndpRules = append(ndpRules, ndpSourceRule(from))
+				ndpRules = append(ndpRules, nft.Rule{Expressions: ndpSourceRule(from)})
 				continue
 			}
 			for _, own := range from.own {
 				if own.Addr().Is4() {
-					arpRules = append(arpRules, arpSourceRule(from.index, own))
+					arpRules = append(arpRules, nft.Rule{Expressions: arpSourceRule(from.index, own)})
 				}
 			}
 		}
@@ -53,24 +54,22 @@ func (k *Kernel) UseOwnSource(interfaces map[spec.Family][]string) error {
 		replaceTable(nftables.TableFamilyIPv6, nftables.ChainHookPostrouting, ndpRules))
 }
 
-func replaceTable(family nftables.TableFamily, hook *nftables.ChainHook, rules [][]expr.Any) error {
-	var conn nftables.Conn
-	table := &nftables.Table{Name: ownSourceTable, Family: family}
-	if _, err := conn.ListTableOfFamily(table.Name, family); err == nil {
-		conn.DelTable(table)
-	}
+func replaceTable(family nftables.TableFamily, hook *nftables.ChainHook, rules []nft.Rule) error {
+	var conn nft.Conn
+	defer conn.Close()
 
+	table := nft.Table{Name: ownSourceTable, Family: family}
+	var err error
 	if len(rules) > 0 {
-		conn.AddTable(table)
-		chain := conn.AddChain(&nftables.Chain{
-			Name: "own-source", Table: table, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: nftables.ChainPriorityFilter,
+		err = conn.Replace(table, func(c *nftables.Conn, t *nftables.Table) error {
+			nft.Chains{"own-source": {Type: nftables.ChainTypeFilter, Hook: hook, Rules: rules}}.Queue(c, t)
+			return nil
 		})
-		for _, rule := range rules {
-			conn.AddRule(&nftables.Rule{Table: table, Chain: chain, Exprs: rule})
-		}
+	} else if presence, _ := conn.Find(table); presence != nft.Absent { // a kernel without nftables has no table
+		err = conn.Delete(table)
 	}
 
-	if err := conn.Flush(); err != nil {
+	if err != nil {
 		return fmt.Errorf("replace the nftables table %s: %w", table.Name, err)
 	}
 	return nil

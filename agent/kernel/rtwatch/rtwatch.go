@@ -36,17 +36,24 @@ const (
 const noSocket = -1
 
 // Subscription collects notifications. It is not safe for concurrent use.
-type Subscription struct{ fd int }
+type Subscription struct {
+	fd int
+	// isIgnored may be nil.
+	isIgnored func(Head) bool
+}
+
+// Head is the start of a notification: an nlmsghdr, and as much as an ifaddrmsg takes.
+type Head [unix.SizeofNlMsghdr + unix.SizeofIfAddrmsg]byte
 
 // Subscribe starts to collect the notifications of the calling thread's network namespace. If that fails, the Subscription
 // always reports a change, which costs only time.
 func Subscribe(groups Groups) *Subscription {
 	fd, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_ROUTE)
 	if err != nil {
-		return &Subscription{noSocket}
+		return &Subscription{fd: noSocket}
 	}
 
-	s := &Subscription{fd}
+	s := &Subscription{fd: fd}
 	if unix.Bind(fd, &unix.SockaddrNetlink{Groups: uint32(groups)}) != nil {
 		s.Close()
 	}
@@ -57,18 +64,21 @@ func Subscribe(groups Groups) *Subscription {
 const maxDiscarded = 4096
 
 // MayHaveChanged discards the notifications since the last call, and reports whether there may have been any.
-func (s *Subscription) MayHaveChanged() bool {
-	for discarded := range maxDiscarded {
-		var head [1]byte // the kernel drops the rest of a notification
+func (s *Subscription) MayHaveChanged() (changed bool) {
+	for range maxDiscarded {
+		var head Head // the kernel drops the rest of a notification
 		_, err := unix.Read(s.fd, head[:])
 
 		switch {
 		case errors.Is(err, unix.EAGAIN):
-			return discarded > 0
+			return changed
 		case errors.Is(err, unix.ENOBUFS):
 			// The buffer has overflowed. The kernel queues nothing more until it is empty.
+			changed = true
 		case err != nil:
 			return true
+		case s.isIgnored == nil || !s.isIgnored(head):
+			changed = true
 		}
 	}
 	return true
@@ -109,6 +119,16 @@ func (c *Cache[T]) Get() (_ T, err error) {
 		c.valid = err == nil
 	}
 	return c.last, err
+}
+
+// Ignore keeps some notifications from causing a listing. It must precede the first Get.
+func (c *Cache[T]) Ignore(matches func(Head) bool) { c.changes.isIgnored = matches }
+
+// Invalidate makes the next Get list again.
+func (c *Cache[T]) Invalidate() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.valid = false
 }
 
 // Close closes the socket. From then on, Get lists each time.
