@@ -23,18 +23,6 @@ func entersyscallblock()
 //go:linkname exitsyscall runtime.exitsyscall
 func exitsyscall()
 
-// The arguments of clone.
-//
-//nolint:unused // the assembly uses them
-const (
-	cloneCall  = unix.SYS_CLONE
-	cloneFlags = unix.CLONE_VM | unix.CLONE_VFORK | int(unix.SIGCHLD)
-)
-
-// clone is vfork(2). It returns the child's PID, 0 in the child, or a negative error number. Copying the memory instead would
-// double the cost of a short program.
-func clone() int
-
 // The nosplit functions call package syscall directly, because the wrappers in x/sys/unix need two more stack frames.
 
 // BootTime reads CLOCK_BOOTTIME, which never steps and includes the time that the host was suspended.

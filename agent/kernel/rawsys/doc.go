@@ -4,10 +4,11 @@
 //
 // The system calls have two implementations, which pass the same tests:
 //
-//   - direct.go, the default on amd64 and arm64, depends on the runtime's entersyscall, entersyscallblock and exitsyscall,
-//     and has a vfork in assembly.
+//   - direct.go, the default on amd64 and arm64, depends on the runtime's entersyscall, entersyscallblock and exitsyscall.
 //   - portable.go, selected by the build tag "portable" and on other architectures, uses only syscall and x/sys/unix. Under
-//     CPU load it sends periodic datagrams less punctually, and it uses more CPU time while idle and to start a program.
+//     CPU load it sends periodic datagrams less punctually, and it uses more CPU time while idle.
+//
+// A program starts with a vfork in assembly on amd64, and with a slower fork elsewhere or with that build tag.
 //
 // Both share start.go, and the pointer conversions in mapped.go and cpu_timer.go, which Go's compatibility promise covers.
 package rawsys

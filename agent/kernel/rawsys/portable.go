@@ -5,8 +5,6 @@ package rawsys
 import (
 	"errors"
 	"net/netip"
-	"runtime"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -17,23 +15,6 @@ import (
 func entersyscall()      {}
 func entersyscallblock() {}
 func exitsyscall()       {}
-
-// clone is fork(2). It returns the child's PID, 0 in the child, or a negative error number.
-//
-//go:nosplit
-//go:norace
-func clone() int {
-	first, second := uintptr(unix.SIGCHLD), uintptr(0) // the flags and the stack
-	if runtime.GOARCH == "s390x" {
-		first, second = second, first // clone(2)
-	}
-
-	pid, _, errno := syscall.RawSyscall6(unix.SYS_CLONE, first, second, 0, 0, 0, 0)
-	if errno != 0 {
-		return -int(errno)
-	}
-	return int(pid)
-}
 
 // BootTime reads CLOCK_BOOTTIME, which never steps and includes the time that the host was suspended.
 func BootTime() time.Duration {
