@@ -34,6 +34,11 @@ type fakeProber struct {
 	overlap      []string                   // targets with two concurrent probes
 }
 
+// weighs is the response of a script that passes with a weight.
+type weighs int
+
+func (weighs) Error() string { return "a weight" }
+
 func newFakeProber() *fakeProber {
 	return &fakeProber{
 		begin: time.Now(), response: map[string]error{}, takes: map[string]time.Duration{}, uncancelable: map[string]bool{},
@@ -79,6 +84,10 @@ func (f *fakeProber) probe(ctx context.Context, target string) error {
 	if cut != nil {
 		return cut
 	}
+	if weight, passes := errors.AsType[weighs](f.response[target]); passes {
+		probe.ReportWeight(ctx, int(weight))
+		return nil
+	}
 	return f.response[target]
 }
 
@@ -122,13 +131,17 @@ type bench struct {
 	places  *places
 }
 
-// fakeStarter supports all checks of servers.
+// fakeStarter supports all checks of servers but those that set a weight, which only a goroutine can report.
 type fakeStarter struct {
 	Starter
 	prober *fakeProber
 }
 
 func (f fakeStarter) Start(check probe.ServerCheck, over func(time.Time, error)) (end func(error), ok bool) {
+	if check.Script != nil && check.Script.DynamicWeight {
+		return nil, false
+	}
+
 	ctx, end := context.WithCancelCause(context.Background())
 	go func() {
 		err := f.prober.Server(ctx, check)

@@ -47,8 +47,8 @@ type Config struct {
 	// Files and Units are those that Prober reads, so that a change starts a round immediately. Nil means that it reads none.
 	Files *probe.Files
 	Units *probe.Units
-	// LastTick rounds a time down to a multiple of a period, at which the agent's other periodic jobs run. A few check
-	// scripts then start at those times. Nil means that they keep their points from Jitter.
+	// LastTick rounds a time down to a multiple of a period, at which the agent's other periodic jobs run. A few checks
+	// then start at those times. Nil means that they keep their points from Jitter.
 	LastTick func(t time.Time, period time.Duration) time.Time
 }
 

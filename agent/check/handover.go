@@ -113,7 +113,7 @@ func (t *target) snapshot() TargetHandover {
 		Leads:         t.last.Leader.IsSelf,
 	}
 
-	if e := t.last.inconclusive; e != nil {
+	if e := t.last.Inconclusive; e != nil {
 		h.Inconclusive = &InconclusiveHandover{
 			VerdictAt:     t.lastConclusive.at,
 			VerdictFailed: t.lastConclusive.failed,
@@ -123,9 +123,9 @@ func (t *target) snapshot() TargetHandover {
 			Serves:        e.Serves,
 		}
 	}
-	if t.last.err != nil {
-		h.Failure, h.Local = t.last.err.Error(), t.last.local
-		h.Down = t.last.down
+	if t.last.Err != nil {
+		h.Failure, h.Local = t.last.Err.Error(), t.last.Local
+		h.Down = t.last.Down
 	}
 
 	if s := t.series; s != nil {
@@ -150,23 +150,23 @@ func (t *target) restore(was TargetHandover) {
 	t.flaps = was.Flaps
 	t.runs, t.failures = was.Runs, was.Failures
 
-	t.last = result{at: was.At, took: was.Took.Std(), weight: was.Weight}
+	t.last = result{at: was.At, took: was.Took.Std(), Result: probe.Result{Weight: was.Weight}}
 	t.last.Leader = probe.NamedLeader{PatroniLeader: was.Leader, IsSelf: was.Leads}
 	if was.Failure != "" {
-		t.last.err = errors.New(was.Failure)
-		t.last.local = was.Local
-		t.last.down = was.Down
+		t.last.Err = errors.New(was.Failure)
+		t.last.Local = was.Local
+		t.last.Down = was.Down
 	}
 
 	switch e := was.Inconclusive; {
-	case e != nil && t.last.err != nil:
-		t.last.inconclusive = &probe.InconclusiveError{Reason: t.last.err, FullPort: e.FullPort, HidesRole: e.HidesRole, Serves: e.Serves}
+	case e != nil && t.last.Err != nil:
+		t.last.Inconclusive = &probe.InconclusiveError{Reason: t.last.Err, FullPort: e.FullPort, HidesRole: e.HidesRole, Serves: e.Serves}
 		t.lastConclusive = conclusiveRound{at: e.VerdictAt, failed: e.VerdictFailed, standby: was.Standby, stopped: was.Stopped}
 		t.healthKept = e.Kept
 
 	case was.Settled && !was.Local:
 		// The last round is itself the last conclusive one.
-		t.last.standby, t.last.stopped = was.Standby, was.Stopped
+		t.last.Standby, t.last.Stopped = was.Standby, was.Stopped
 		t.lastConclusive = conclusiveRoundOf(t.last)
 	}
 	t.lastConclusive.paused = was.Paused

@@ -18,7 +18,7 @@ type conclusiveRound struct {
 }
 
 func conclusiveRoundOf(r result) conclusiveRound {
-	return conclusiveRound{at: r.at, failed: r.err != nil, standby: r.standby, stopped: r.stopped, paused: r.Patroni.Paused()}
+	return conclusiveRound{at: r.at, failed: r.Err != nil, standby: r.Standby, stopped: r.Stopped, paused: r.Patroni.Paused()}
 }
 
 func (r conclusiveRound) exists() bool { return !r.at.IsZero() }
@@ -56,11 +56,11 @@ func (t *target) forgetEvidence() {
 
 // keepsRole reports whether the target is healthy only because a role that cannot be verified still stands.
 func (t *target) keepsRole() bool {
-	return t.healthKept && t.counter.health == spec.Healthy && t.last.inconclusive.HidesRole
+	return t.healthKept && t.counter.health == spec.Healthy && t.last.Inconclusive.HidesRole
 }
 
 // servesInKeptRole reports whether clients are known to be served, although the role cannot be verified.
-func (t *target) servesInKeptRole() bool { return t.keepsRole() && t.last.inconclusive.Serves }
+func (t *target) servesInKeptRole() bool { return t.keepsRole() && t.last.Inconclusive.Serves }
 
 // reloadTime is how long systemd may be busy with a daemon-reload or a daemon-reexec on a loaded host.
 const reloadTime = 30 * time.Second
@@ -70,7 +70,7 @@ func (t *target) unitEvidence() spec.UnitEvidence {
 	if !t.healthKept {
 		return ""
 	}
-	return t.last.inconclusive.Unit
+	return t.last.Inconclusive.Unit
 }
 
 // awaitsReload reports whether planned work may explain the inconclusive rounds.

@@ -89,7 +89,7 @@ func pollForLock(ctx context.Context, last probe.Patroni, cluster *probe.Cluster
 // fall. Any reader of the API could otherwise turn a short failure into the loss of the VIP.
 func (t *target) repeatsFailure(r result) bool {
 	s := t.series
-	if r.err == nil || s == nil || !s.round.followsPatroni() {
+	if r.Err == nil || s == nil || !s.round.followsPatroni() {
 		return false
 	}
 

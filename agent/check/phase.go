@@ -2,6 +2,7 @@ package check
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -33,13 +34,14 @@ func (c *Checker) choosePhase(s *series, isFirstRound bool) {
 // aligns reports whether a series shares its wakeups with the agent's other periodic jobs. With only a few checks, waking the
 // process costs about as much as they do.
 //
-// Checks of real servers keep their random phases, because all directors and many services may check the same server. So do
-// programs, which would compete for the CPU within their timeouts.
+// Each process has its own phase, so the directors still do not check a server at the same time. Programs keep their random phases,
+// because they would compete for the CPU within their timeouts. So do servers that one failure removes, or a moment's loss could remove
+// them all.
 func (c *Checker) aligns(s *series) bool {
-	script := s.round.script
-	isCheckScript := s.round.server == nil
+	runsProgram := s.round.script.IsProgram() || s.serverScript() != nil
+	isFragile := func(t *target) bool { return !t.id.isScript() && t.counter.fall <= 1 }
 
-	return c.lastTick != nil && isCheckScript && !script.IsProgram() && len(c.series) <= maxAligned
+	return c.lastTick != nil && !runsProgram && len(c.series) <= maxAligned && !slices.ContainsFunc(s.targets, isFragile)
 }
 
 // isSteady reports whether the last round has passed, and no target is waiting for more passes.

@@ -59,9 +59,10 @@ func gapsOf(rounds []time.Duration) (gaps []time.Duration) {
 	return gaps
 }
 
-func TestOnlyAFewCheckScriptsWithoutProgramsAreAligned(t *testing.T) {
+func TestOnlyAFewChecksWithoutProgramsAreAligned(t *testing.T) {
 	t.Parallel()
-	server := checked(cluster(one), func(v *spec.HealthCheck) { v.Interval = spec.Duration(time.Second) })
+	server := checked(cluster(one), func(v *spec.HealthCheck) { v.Interval, v.Fall = spec.Duration(time.Second), 2 })
+	fragile := checked(cluster(one), func(v *spec.HealthCheck) { v.Interval, v.Fall = spec.Duration(time.Second), 1 })
 
 	for name, tt := range map[string]struct {
 		state  spec.Desired
@@ -71,7 +72,8 @@ func TestOnlyAFewCheckScriptsWithoutProgramsAreAligned(t *testing.T) {
 		"a few checks":    {withProcessChecks(server, maxAligned-1), "p0", tickPhase},
 		"one too many":    {withProcessChecks(server, maxAligned), "p0", 0},
 		"a program":       {scripted(server, "program"), "/program", 0},
-		"a real server's": {server, ofOne, 0},
+		"a real server's": {server, ofOne, tickPhase},
+		"one with fall 1": {fragile, ofOne, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

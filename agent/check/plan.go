@@ -145,16 +145,18 @@ func (p *plan) setsWeight() bool {
 }
 
 // probe runs a round until the context's deadline. before are the processes that the last round found, or nil.
-func (p *plan) probe(ctx context.Context, prober Prober, before *probe.RunningProcesses) error {
-	if p.round.server != nil {
-		return prober.Server(ctx, p.serverCheck())
+func (p *plan) probe(ctx context.Context, prober Prober, notes *probe.Notes, before *probe.RunningProcesses) probe.Result {
+	// Scanning /proc is expensive, and unnecessary while the processes of the last round still run.
+	if p.round.server == nil && before != nil && before.HasAny() && before.StillRunning() {
+		return probe.Result{Running: before}
 	}
 
-	// Scanning /proc is expensive, and unnecessary while the processes of the last round still run.
-	if before != nil && before.HasAny() && before.StillRunning() {
-		return *before
-	}
-	return prober.Script(ctx, p.round.script)
+	return notes.Run(ctx, func(ctx context.Context) error {
+		if p.round.server != nil {
+			return prober.Server(ctx, p.serverCheck())
+		}
+		return prober.Script(ctx, p.round.script)
+	})
 }
 
 // counter returns the counter for this plan.

@@ -7,8 +7,8 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Prober runs one round of a check. It returns nil, a Weight or a RunningProcesses for a success. Any other error is a
-// failure with a reason for the user, such as "connection refused".
+// Prober runs the probes of one round, within probe.Notes.Run. Its error is a failure with a reason for the user, such as "connection
+// refused".
 //
 // It returns when the context is done. The context's deadline is the check's timeout. It is called concurrently, but only
 // once at a time for the same check.

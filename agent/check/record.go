@@ -14,12 +14,12 @@ func (c *Checker) recordResult(s *series, r result, changes *healthChanges) {
 	c.counts.rounds++
 	hasNewLeader := r.Leader.Name != s.last.Leader.Name
 	s.last = r
-	if r.local {
+	if r.Local {
 		c.reportLocalError(s, r)
 	}
 
 	for _, t := range s.targets {
-		startsToPass := r.err == nil && !t.lastPassed()
+		startsToPass := r.Err == nil && !t.lastPassed()
 		c.recordForTarget(t, r, changes)
 
 		isPromoted := startsToPass && t.id.isScript() && s.round.selectsPrimary()
@@ -41,19 +41,19 @@ func (c *Checker) recordForTarget(t *target, r result, changes *healthChanges) {
 		changes.add(t.id)
 	}
 
-	becomesInconclusive := r.inconclusive != nil && t.last.inconclusive == nil
+	becomesInconclusive := r.Inconclusive != nil && t.last.Inconclusive == nil
 	if becomesInconclusive && t.id.isScript() {
-		c.logOf(t).Warn("check is inconclusive", "reason", r.err)
+		c.logOf(t).Warn("check is inconclusive", "reason", r.Err)
 	}
 
-	before, wasRefuted, wasDown := t.counter.health, t.refuted, t.last.down
+	before, wasRefuted, wasDown := t.counter.health, t.refuted, t.last.Down
 	c.reviewRole(t, r)
 	healthChanged := t.record(r)
 
 	// The kind of failure decides whether a server may fail open, and whether a script causes a fault.
 	failsDifferently := t.refuted != wasRefuted
 	if t.id.isScript() {
-		failsDifferently = t.last.down != wasDown
+		failsDifferently = t.last.Down != wasDown
 	}
 	if failsDifferently && t.counter.health == spec.Unhealthy {
 		changes.add(t.id)
@@ -62,8 +62,8 @@ func (c *Checker) recordForTarget(t *target, r result, changes *healthChanges) {
 	if healthChanged {
 		c.reportHealth(t, before)
 		changes.add(t.id)
-	} else if r.err != nil && c.log.Enabled(context.Background(), slog.LevelDebug) {
-		c.logOf(t).Debug("check failed", "reason", r.err)
+	} else if r.Err != nil && c.log.Enabled(context.Background(), slog.LevelDebug) {
+		c.logOf(t).Debug("check failed", "reason", r.Err)
 	}
 }
 
@@ -72,7 +72,7 @@ func (c *Checker) reportLocalError(s *series, r result) {
 	c.counts.localErrors++
 	if r.at.Sub(c.localErrorLogged) >= time.Minute {
 		c.localErrorLogged = r.at
-		c.logOf(s.targets[0]).Warn("check cannot run on this director", "reason", r.err)
+		c.logOf(s.targets[0]).Warn("check cannot run on this director", "reason", r.Err)
 	}
 }
 

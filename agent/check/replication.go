@@ -75,7 +75,7 @@ func (c *Checker) finishReplicationQuery(s *series, query *probe.ReplicationQuer
 	c.mu.Unlock()
 
 	// The role alone is enough to show that a database is no longer a primary.
-	state := cmp.Or(query.State, spec.Replication{Replica: r.standby})
+	state := cmp.Or(query.State, spec.Replication{Replica: r.Standby})
 	if state == (spec.Replication{}) {
 		return
 	}

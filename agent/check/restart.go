@@ -111,7 +111,7 @@ func (c *Checker) InLongGrace(script string) bool {
 // awaitsRestart reports whether the grace holds back a failure. Those before the decisive one count as usual, so that the
 // grace overlaps the time of fall instead of adding to it.
 func (t *target) awaitsRestart(r result) bool {
-	if r.err == nil || !r.at.Before(t.grace.attempt.deadline) {
+	if r.Err == nil || !r.at.Before(t.grace.attempt.deadline) {
 		return false
 	}
 	return t.counter.health == spec.Healthy && t.counter.after(spec.Unhealthy).health == spec.Unhealthy

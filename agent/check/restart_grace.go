@@ -211,7 +211,7 @@ func (a restartAttempt) mayReturnLate() bool {
 func (g *restartGrace) observe(r result, timeout time.Duration, unhealthy bool) {
 	switch {
 	case g.attempt.grace == graceClosed:
-	case r.err == nil:
+	case r.Err == nil:
 		g.observePass(r, unhealthy)
 	case r.at.Sub(g.lastStart) >= returnLimit:
 		g.forget()
@@ -227,7 +227,7 @@ func (g *restartGrace) observeFailure(r result, timeout time.Duration, unhealthy
 		a.service = serviceOverdue
 	}
 
-	isPrompt := r.down || r.took < min(stallTime, timeout/2)
+	isPrompt := r.Down || r.took < min(stallTime, timeout/2)
 	a.outage.failedPromptly = a.outage.failedPromptly || isPrompt
 	if a.service != serviceOverdue || !unhealthy {
 		return

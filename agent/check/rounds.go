@@ -252,7 +252,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 
 	// The goroutine runs without the lock, so it gets copies of what it needs from the series.
 	run := s.plan
-	before, fullSince := s.last.running, s.last.fullSince
+	before, fullSince := s.last.Running, s.last.fullSince
 
 	isScript := run.round.server == nil
 	input := probe.Input{IsScript: isScript, Replication: s.nextReplicationQuery(), Cluster: s.cluster, LateErrors: &s.lateErrors}
@@ -264,11 +264,9 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 
 	c.rounds.Go(func() {
 		defer cancel()
-		err := run.probe(probe.WithNotes(ctx, notes), c.prober, before)
-
+		found := run.probe(ctx, c.prober, notes, before)
 		at := time.Now()
-		r := newResult(at, at.Sub(now), err)
-		r.Findings = notes.Findings()
+		r := result{at: at, took: at.Sub(now), Result: found}
 
 		if input.Replication != nil {
 			c.finishReplicationQuery(s, input.Replication, r)
@@ -278,7 +276,7 @@ func (c *Checker) startGoroutine(ctx context.Context, s *series, now time.Time) 
 			r.fullSince = cmp.Or(fullSince, at)
 		}
 		if isScript && r.provesFull() {
-			c.localFull(r.inconclusive.FullPort)
+			c.localFull(r.Inconclusive.FullPort)
 		}
 		if isScript && r.hidesRole() {
 			r.rivals = c.readRivals(ctx, s)
@@ -305,7 +303,7 @@ func (c *Checker) handleTimeout(s *series, now time.Time, changes *healthChanges
 		c.counts.stuck++
 	}
 	if len(s.targets) > 0 {
-		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), err: errStuck, Findings: probe.Findings{Leader: s.last.Leader}}, changes)
+		c.recordResult(s, result{at: now, took: now.Sub(s.lastDue), Result: probe.Result{Err: errStuck, Findings: probe.Findings{Leader: s.last.Leader}}}, changes)
 	}
 	c.running.put(s, now.Add(s.gap()))
 }
@@ -317,7 +315,7 @@ func (c *Checker) finishRound(s *series, r result, canceled bool) {
 	s.end, s.notes = nil, nil
 
 	// handleTimeout has already counted a stuck round as a failure.
-	counted := s.stuck && r.err != nil
+	counted := s.stuck && r.Err != nil
 	if s.stuck {
 		s.stuck = false
 		c.stuck--
@@ -337,7 +335,7 @@ func (c *Checker) finishRound(s *series, r result, canceled bool) {
 		c.choosePhase(s, isFirstRound)
 		c.scheduleNext(s, r.at)
 		c.decideAtDeadline(s)
-		c.watch(s, r.running)
+		c.watch(s, r.Running)
 	} else {
 		s.stopWatchingExits() // there is no next round to advance
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -150,7 +149,7 @@ func (t *target) record(r result) (changed bool) {
 	t.last, t.lastOutdated = r, false
 	t.runs++
 	t.restoreRole(r)
-	t.healthKept = r.inconclusive != nil && t.keepsHealth(r.inconclusive)
+	t.healthKept = r.Inconclusive != nil && t.keepsHealth(r.Inconclusive)
 	t.restarting = !t.healthKept && t.awaitsRestart(r)
 
 	switch {
@@ -182,23 +181,23 @@ func (t *target) count(r result) {
 
 	before := t.counter.health
 	if !t.repeatsFailure(r) {
-		t.counter = t.counter.after(healthAfter(r.err))
+		t.counter = t.counter.after(healthAfter(r.Err))
 	}
 
 	// The role is known to be wrong, so waiting for fall would only send the server more clients.
-	if r.standby || r.Patroni.Demoted || t.roleDoubt.promoted {
+	if r.Standby || r.Patroni.Demoted || t.roleDoubt.promoted {
 		t.counter = t.counter.decided(spec.Unhealthy)
 	}
 
 	// The node's clients have already waited for the timeout of its cluster, and all clients of a VIP depend on that one node.
-	if t.id.isScript() && probe.LacksQuorum(r.err) {
+	if t.id.isScript() && r.NoQuorum {
 		t.counter = t.counter.decided(spec.Unhealthy)
 	}
 
-	if r.err != nil {
+	if r.Err != nil {
 		t.failures++
 		t.reason = t.failureReason(r)
-		t.refuted = !probe.MayMislead(r.err) && (t.refuted || !probe.IsTimeout(r.err))
+		t.refuted = !r.MayMislead && (t.refuted || !r.TimedOut)
 	} else if t.counter.health == spec.Healthy {
 		t.reason, t.refuted = "", false
 	}
@@ -214,9 +213,9 @@ func (t *target) count(r result) {
 // failureReason explains why a round counts as a failure.
 func (t *target) failureReason(r result) string {
 	if !t.roleDoubt.exists() {
-		return r.err.Error()
+		return r.Err.Error()
 	}
-	return fmt.Sprintf("%v; its role cannot be verified, and %s", r.err, t.roleDoubt.reason)
+	return fmt.Sprintf("%v; its role cannot be verified, and %s", r.Err, t.roleDoubt.reason)
 }
 
 // timeout returns that of the rounds that run, or 0.
@@ -228,42 +227,42 @@ func (t *target) timeout() time.Duration {
 }
 
 // lastPassed reports whether there has been a round, and the last one passed.
-func (t *target) lastPassed() bool { return !t.last.at.IsZero() && t.last.err == nil }
+func (t *target) lastPassed() bool { return !t.last.at.IsZero() && t.last.Err == nil }
 
 // isStandby reports whether the last result that counts is that of a database in another role.
 func (t *target) isStandby() bool {
 	if t.healthKept {
 		return t.lastConclusive.standby
 	}
-	return t.last.standby
+	return t.last.Standby
 }
 
 // excuses reports whether a result is a local error that must not affect the target's health. One does count against a
 // fenced server, which must be known to be healthy, and against a tracked script, which judges the director itself.
-func (t *target) excuses(r result) bool { return r.local && !t.fenced && !t.id.isScript() }
+func (t *target) excuses(r result) bool { return r.Local && !t.fenced && !t.id.isScript() }
 
 // cannotRun reports whether the check should be running, but its last round ended in a local error that was excused.
 func (t *target) cannotRun() bool { return t.run != nil && t.excuses(t.last) }
 
 // failing reports whether the last round counted as a failure, but there have not been enough to make the target unhealthy.
 func (t *target) failing() bool {
-	countedAsFailure := t.last.err != nil && !t.healthKept && !t.excuses(t.last)
+	countedAsFailure := t.last.Err != nil && !t.healthKept && !t.excuses(t.last)
 	return countedAsFailure && t.counter.health != spec.Unhealthy
 }
 
 // setWeight takes over the weight from a result and reports whether it has changed.
 func (t *target) setWeight(r result) (changed bool) {
 	// After a failure, the weight stays for existing connections, and for when the server is healthy again.
-	if r.err != nil {
+	if r.Err != nil {
 		return false
 	}
 
 	before := t.weight
-	t.weight = r.weight
-	if before == nil || r.weight == nil {
-		return before != r.weight
+	t.weight = r.Weight
+	if before == nil || r.Weight == nil {
+		return before != r.Weight
 	}
-	return *before != *r.weight
+	return *before != *r.Weight
 }
 
 // passesNeeded returns the number of successful rounds in a row after which the target is healthy again.

@@ -21,16 +21,16 @@ func (t *target) facts(now time.Time) spec.CheckFacts {
 		Latency:      spec.Duration(t.last.took),
 		Passed:       t.lastPassed(),
 		Outdated:     t.lastOutdated,
-		LocalError:   t.last.local,
-		Inconclusive: t.last.inconclusive != nil,
+		LocalError:   t.last.Local,
+		Inconclusive: t.last.Inconclusive != nil,
 		Full:         t.last.full(),
 		Rejected:     t.last.rejected(),
 		Leader:       t.last.Leader.PatroniLeader,
 		Standby:      t.isStandby(),
-		Stopped:      t.last.stopped,
+		Stopped:      t.last.Stopped,
 	}
-	if t.last.err != nil {
-		f.Reason = t.last.err.Error()
+	if t.last.Err != nil {
+		f.Reason = t.last.Err.Error()
 	}
 
 	awaitsResult := t.last.at.IsZero() || t.lastOutdated
@@ -62,10 +62,10 @@ func (t *target) scriptState() spec.CheckScriptState {
 		Idle:         t.onTrial,
 		Unit:         t.unitEvidence(),
 		UnitMissing:  t.last.UnitMissing,
-		Responds:     t.last.err != nil && t.last.Unexpected && !t.last.down,
-		Unauthorized: t.last.err == nil && t.last.Unauthorized,
+		Responds:     t.last.Err != nil && t.last.Unexpected && !t.last.Down,
+		Unauthorized: t.last.Err == nil && t.last.Unauthorized,
 		Reason:       t.explain(),
-		Stopped:      t.counter.health == spec.Unhealthy && t.last.down,
+		Stopped:      t.counter.health == spec.Unhealthy && t.last.Down,
 		Restarting:   t.grace.awaitsReturn(time.Now()),
 		Late:         t.grace.isLate(),
 		Replica:      t.replicaFacts().Link,
@@ -87,15 +87,15 @@ func (t *target) explain() string {
 	case t.paused:
 		return elsewhere
 	case t.cannotRun():
-		return "the check cannot run on this director: " + t.last.err.Error()
+		return "the check cannot run on this director: " + t.last.Err.Error()
 	case t.restarting:
-		return fmt.Sprintf("hook %s may be restarting the service after the takeover: %v", spec.FirstFew(t.grace.attempt.hooks), t.last.err)
+		return fmt.Sprintf("hook %s may be restarting the service after the takeover: %v", spec.FirstFew(t.grace.attempt.hooks), t.last.Err)
 	case t.healthKept:
-		return "the check is inconclusive, so its last result stands: " + t.last.err.Error()
+		return "the check is inconclusive, so its last result stands: " + t.last.Err.Error()
 	case t.counter.health == spec.HealthUnknown:
 		return notYet
 	case t.weight != nil && t.counter.health == spec.Healthy && t.reason == "":
-		return probe.Weight(*t.weight).Error()
+		return fmt.Sprintf("its check script sets the weight to %d", *t.weight)
 	}
 	return t.reason
 }
@@ -120,5 +120,5 @@ func (c *Checker) GetsErrors(script string) bool {
 	defer c.mu.Unlock()
 
 	t, known := c.scripts[script]
-	return known && t.counter.health == spec.Unhealthy && t.last.err != nil && t.last.ErrorResponse
+	return known && t.counter.health == spec.Unhealthy && t.last.Err != nil && t.last.ErrorResponse
 }

@@ -31,7 +31,7 @@ func (c *Checker) RetryServers(ctx context.Context, d spec.Desired, name string)
 // TryScript runs one round of a check script in a state that is not in effect, and returns why it fails.
 func (c *Checker) TryScript(ctx context.Context, d spec.Desired, name string) error {
 	for _, r := range c.tryPlans(ctx, []*plan{newPlanner(d).script(name)}) {
-		return r.err
+		return r.Err
 	}
 	return ctx.Err()
 }
@@ -51,12 +51,12 @@ func (c *Checker) tryServers(ctx context.Context, d spec.Desired, name string, f
 
 		for p, r := range c.tryPlans(ctx, unknown) {
 			// A fenced server must be known to be healthy, and may be demoted between the trial and the write.
-			reusable := r.err == nil && !fresh
+			reusable := r.Err == nil && !fresh
 			if reusable && !service.Fences(d.RealServers[name][p.server.Address]) {
 				passed[p] = r
 			}
 
-			outcome := spec.TrialResult{Err: r.err, Inconclusive: !r.conclusive(), Probed: true, Weight: r.weight}
+			outcome := spec.TrialResult{Err: r.Err, Inconclusive: !r.conclusive(), Probed: true, Weight: r.Weight}
 			if !yield(p.server.Address, outcome) {
 				return
 			}
@@ -169,8 +169,9 @@ func (c *Checker) tryPlan(ctx context.Context, p *plan) result {
 	defer cancel()
 
 	began := time.Now()
-	err := p.probe(ctx, c.prober, nil)
-	return newResult(time.Now(), time.Since(began), err)
+	found := p.probe(ctx, c.prober, &probe.Notes{}, nil)
+	found.Findings = probe.Findings{} // no later round continues from them
+	return result{at: time.Now(), took: time.Since(began), Result: found}
 }
 
 // keepTrial counts passed rounds as first results, so that new servers enter the table in the same pass in which the

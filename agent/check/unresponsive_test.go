@@ -28,7 +28,8 @@ func TestOnlyAnOverdueHandshakeIsUnresponsive(t *testing.T) {
 		conn, _ := net.Pipe()
 		return conn, nil
 	}}
-	if err := network.Server(probe.WithNotes(t.Context(), s.notes), probe.ServerCheck{Server: key(one), TCP: &spec.TCPCheck{}}); err != nil {
+	check := probe.ServerCheck{Server: key(one), TCP: &spec.TCPCheck{}}
+	if err := s.notes.Run(t.Context(), func(ctx context.Context) error { return network.Server(ctx, check) }).Err; err != nil {
 		t.Fatal(err)
 	}
 	want("slow server", time.Second, false)

@@ -30,7 +30,7 @@ func (c *Checker) Warnings(virtualServer string) spec.Warnings {
 			continue // its last result is stale
 		}
 
-		if t.last.local {
+		if t.last.Local {
 			blocked = append(blocked, t)
 		}
 		if t.healthKept {
@@ -96,17 +96,17 @@ func inconclusiveWarning(kept []*target) spec.Warnings {
 	if _, unit := first.run.round.watched(); unit != "" {
 		fix = "check that systemd and D-Bus respond"
 	}
-	if errors.Is(first.last.inconclusive.Reason, probe.ErrNoPatroni) {
+	if errors.Is(first.last.Inconclusive.Reason, probe.ErrNoPatroni) {
 		fix = "start Patroni, or correct the check's patroni settings"
 	}
 	if first.full() {
 		fix = "raise the server's connection limit, or reduce the clients' pools"
 	}
-	if first.last.inconclusive.TimedOut {
+	if first.last.Inconclusive.TimedOut {
 		fix = "reduce the database's load, or promote a replica if it hangs"
 	}
 
-	message := fmt.Sprintf("%s is inconclusive (%v), so its last result stands", nameChecks(first, len(kept)), first.last.err)
+	message := fmt.Sprintf("%s is inconclusive (%v), so its last result stands", nameChecks(first, len(kept)), first.last.Err)
 	if first.hidesPromotions() {
 		message += "; another database rejects the login too, so the VIP would not follow its promotion"
 	}
@@ -145,7 +145,7 @@ func localErrorWarning(blocked []*target) spec.Warnings {
 
 	return spec.Warnings{{
 		Code:    spec.WarningCheckCannotRun,
-		Message: fmt.Sprintf("the director cannot check %s (%v), so %s", nameServers(first, len(blocked)), first.last.err, effect),
+		Message: fmt.Sprintf("the director cannot check %s (%v), so %s", nameServers(first, len(blocked)), first.last.Err, effect),
 		Fix:     "free ports, file descriptors, memory or processes on the director, or raise their limits",
 	}}
 }

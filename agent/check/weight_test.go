@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/check/probe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -28,19 +27,19 @@ func TestWeightIsThatOfTheLastPass(t *testing.T) {
 		b.pass(100 * time.Millisecond)
 		b.wantServer(key(one), spec.Healthy, "")
 		want(0, false, 1) // the server becomes healthy; its script has no rounds of its own
-		b.prober.set(ofOne, probe.Weight(7))
+		b.prober.set(ofOne, weighs(7))
 		want(7, true, 1)
 		b.wantServer(key(one), spec.Healthy, "its check script sets the weight to 7")
 		want(7, true, 0)
 		b.prober.set(ofOne, errRefused)
 		want(7, true, 0)
-		b.prober.set(ofOne, probe.Weight(0))
+		b.prober.set(ofOne, weighs(0))
 		want(0, true, 1)
 		b.wantServer(key(one), spec.Healthy, "its check script sets the weight to 0")
 		b.prober.set(ofOne, nil)
 		want(0, false, 1)
 		b.wantServer(key(one), spec.Healthy, "")
-		b.prober.set(ofOne, probe.Weight(9))
+		b.prober.set(ofOne, weighs(9))
 		want(9, true, 1)
 		b.prober.set(ofOne, nil)
 		b.Set(cluster(one)) // without the script

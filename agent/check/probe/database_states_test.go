@@ -28,10 +28,10 @@ func outcomeOf(t *testing.T, n Network, check ServerCheck) string {
 	ctx, cancel := WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	notes := &Notes{}
-	err := n.Server(WithNotes(ctx, notes), check)
+	err := n.Server(withNotes(ctx, notes), check)
 
-	switch inconclusive := AsInconclusive(err); {
-	case err == nil && notes.Findings().WriteBlock != nil:
+	switch inconclusive := asInconclusive(err); {
+	case err == nil && notes.findings().WriteBlock != nil:
 		return "warns"
 	case err == nil:
 		return "passes"
@@ -39,9 +39,9 @@ func outcomeOf(t *testing.T, n Network, check ServerCheck) string {
 		return "full"
 	case inconclusive != nil:
 		return "inconclusive"
-	case IsStandby(err):
+	case isStandby(err):
 		return "standby"
-	case IsStopped(err):
+	case isStopped(err):
 		return "stopped"
 	}
 	return "fails"
@@ -241,7 +241,7 @@ func TestMySQLCheckStopsAbortingHandshakesOverTLS(t *testing.T) {
 	trusting.CACertPEM, modern.CACertPEM, modern.MinimumVersion = ca, ca, spec.TLS13
 
 	round := func(notes *Notes, server string, settings *spec.TLSCheck) error {
-		ctx, cancel := WithTimeout(WithNotes(t.Context(), notes), 20*time.Second)
+		ctx, cancel := WithTimeout(withNotes(t.Context(), notes), 20*time.Second)
 		defer cancel()
 		return Network{}.Server(ctx, ServerCheck{Server: key(server), MySQL: &spec.DatabaseCheck{User: "monitor", Password: "secret", TLS: settings}})
 	}

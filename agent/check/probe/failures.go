@@ -33,8 +33,8 @@ func (e InconclusiveError) Error() string { return e.Reason.Error() }
 // Is makes the error match spec.ErrInconclusive.
 func (InconclusiveError) Is(target error) bool { return target == spec.ErrInconclusive }
 
-// AsInconclusive returns nil unless the error is inconclusive.
-func AsInconclusive(err error) *InconclusiveError {
+// asInconclusive returns nil unless the error is inconclusive.
+func asInconclusive(err error) *InconclusiveError {
 	if e, is := errors.AsType[InconclusiveError](err); is {
 		return &e
 	}
@@ -47,8 +47,8 @@ type StandbyError struct{ Reason error }
 // Error returns the reason.
 func (e StandbyError) Error() string { return e.Reason.Error() }
 
-// IsStandby reports whether a result is a StandbyError.
-func IsStandby(err error) bool {
+// isStandby reports whether a result is a StandbyError.
+func isStandby(err error) bool {
 	_, is := errors.AsType[StandbyError](err)
 	return is
 }
@@ -66,14 +66,14 @@ func (e StoppedError) Error() string { return e.Reason.Error() }
 // Unwrap returns the reason.
 func (e StoppedError) Unwrap() error { return e.Reason }
 
-// IsStopped reports whether a result is a StoppedError.
-func IsStopped(err error) bool {
+// isStopped reports whether a result is a StoppedError.
+func isStopped(err error) bool {
 	_, is := errors.AsType[StoppedError](err)
 	return is
 }
 
-// LacksQuorum reports whether a result is that of a Galera node without a quorum.
-func LacksQuorum(err error) bool {
+// lacksQuorum reports whether a result is that of a Galera node without a quorum.
+func lacksQuorum(err error) bool {
 	stopped, _ := errors.AsType[StoppedError](err)
 	return stopped.NoQuorum
 }
@@ -81,29 +81,29 @@ func LacksQuorum(err error) bool {
 // downError is the result of a service that does not run. Unlike a StoppedError, it proves nothing about a database's role.
 type downError struct{ error }
 
-// IsDown reports whether a failure is one that no overload explains.
-func IsDown(err error) bool {
+// isDown reports whether a failure is one that no overload explains.
+func isDown(err error) bool {
 	// Only its output shows why a program has failed.
 	if exit, exited := errors.AsType[*sandbox.ExitError](err); exited {
 		return strings.Contains(strings.ToLower(exit.Line), syscall.ECONNREFUSED.Error())
 	}
 
 	_, down := errors.AsType[downError](err)
-	return down || IsStopped(err) || errors.Is(err, syscall.ECONNREFUSED)
+	return down || isStopped(err) || errors.Is(err, syscall.ECONNREFUSED)
 }
 
 // misleadingError is a failure that a mistake in the check causes as readily as a broken server: a page that has moved, has been
 // edited or needs a login, or a rejected certificate.
 type misleadingError struct{ error }
 
-// MayMislead reports whether a server that fails in this way has responded, and may well serve its clients.
-func MayMislead(err error) bool {
+// mayMislead reports whether a server that fails in this way has responded, and may well serve its clients.
+func mayMislead(err error) bool {
 	_, is := errors.AsType[misleadingError](err)
 	return is
 }
 
-// IsTimeout reports whether a round has failed only for lack of a timely response.
-func IsTimeout(err error) bool {
+// isTimeout reports whether a round has failed only for lack of a timely response.
+func isTimeout(err error) bool {
 	_, is := errors.AsType[TimeoutError](err)
 	return is
 }

@@ -38,13 +38,13 @@ func TestOnlyAServiceThatDoesNotRunIsDown(t *testing.T) {
 		"TCP refused":        {probe(closed, "tcp"), true},
 		"HTTP refused":       {probe(closed, "http"), true},
 		"one of two probes":  {joinErrors([]error{TimeoutError{After: time.Second}, syscall.ECONNREFUSED}), true},
-		"dead process":       {findProcesses(spec.Processes{Process: "no-such-program"}), true},
+		"dead process":       {findProcesses(t.Context(), spec.Processes{Process: "no-such-program"}), true},
 		"program is refused": {&sandbox.ExitError{Status: 7, Line: "Connection refused"}, true},
 		"program fails":      {&sandbox.ExitError{Status: 1}, false},
 		"timeout":            {TimeoutError{After: time.Second}, false},
 		"status 503":         {probe(Network{}, "http"), false},
 	} {
-		if got := IsDown(c.err); got != c.stopped {
+		if got := isDown(c.err); got != c.stopped {
 			t.Errorf("%s: down is %t", name, got)
 		}
 	}
@@ -54,7 +54,7 @@ func TestOnlyALostQuorumIsReportedAsSuch(t *testing.T) {
 	t.Parallel()
 	for cause, want := range map[rejectionCause]bool{quorumLost: true, serverStopped: false} {
 		err := databaseProbe{}.failure(t.Context(), netip.AddrPort{}, rejection{cause: cause})
-		if !IsStopped(err) || LacksQuorum(err) != want {
+		if !isStopped(err) || lacksQuorum(err) != want {
 			t.Errorf("cause %d: %#v", cause, err)
 		}
 	}

@@ -25,7 +25,7 @@ func TestOnlyADaemonThatIsKilledRepeatedlyCounts(t *testing.T) {
 		var killed KilledDaemons
 		for round, wantAgain := range []bool{false, want} {
 			notes := &Notes{}
-			ctx, cancel := WithTimeout(WithNotes(t.Context(), notes), timeout)
+			ctx, cancel := WithTimeout(withNotes(t.Context(), notes), timeout)
 			err := n.Script(ctx, spec.CheckScript{Command: []string{path}})
 			cancel()
 			if killed = killed.next(notes); killed.Again != wantAgain {

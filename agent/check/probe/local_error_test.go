@@ -77,8 +77,9 @@ func TestLocalError_ShellThatCannotForkSetsNoWeight(t *testing.T) {
 	} {
 		network, script := scriptNetwork(t, fmt.Sprintf("echo %q; exit 2", line))
 		check := ServerCheck{Server: key("192.0.2.21:80"), Script: &ServerScript{Command: []string{script}, DynamicWeight: true}}
-		if err := network.Server(t.Context(), check); IsLocal(err) != want || passes(err) == want {
-			t.Errorf("%q: got %v, want local = %t", line, err, want)
+		got := new(Notes).Run(t.Context(), func(ctx context.Context) error { return network.Server(ctx, check) })
+		if got.Local != want || (got.Weight == nil) != want {
+			t.Errorf("%q: got %+v, want local = %t", line, got, want)
 		}
 	}
 }

@@ -34,8 +34,8 @@ func TestOnlyFailuresThatAWrongCheckExplainsMayMislead(t *testing.T) {
 		"not found, and slow":    {joinErrors([]error{status(http.StatusNotFound), TimeoutError{}}), true},
 		"not found, and refused": {joinErrors([]error{status(http.StatusNotFound), syscall.ECONNREFUSED}), false},
 	} {
-		if tt.err == nil || MayMislead(tt.err) != tt.want {
-			t.Errorf("%s: %v, want MayMislead = %t", name, tt.err, tt.want)
+		if tt.err == nil || mayMislead(tt.err) != tt.want {
+			t.Errorf("%s: %v, want mayMislead = %t", name, tt.err, tt.want)
 		}
 	}
 }

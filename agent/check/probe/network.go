@@ -12,19 +12,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Weight is a success with a weight for the server. It is returned as an error, like io.EOF.
-type Weight int
-
-// Error describes the success.
-func (w Weight) Error() string { return fmt.Sprintf("its check script sets the weight to %d", int(w)) }
-
-// passes reports whether an error is a success with more information.
-func passes(err error) bool {
-	_, weight := errors.AsType[Weight](err)
-	_, running := errors.AsType[RunningProcesses](err)
-	return weight || running
-}
-
 // Network is the check.Prober that really sends packets and starts programs. Only Dial is optional, but a field is used only by
 // the checks that need it.
 type Network struct {
@@ -48,7 +35,7 @@ type Network struct {
 func (n Network) Script(ctx context.Context, script spec.CheckScript) error {
 	switch {
 	case script.Process != "":
-		return findProcesses(script.Processes)
+		return findProcesses(ctx, script.Processes)
 	case script.File != "":
 		return n.Files.probe(ctx, script.File)
 	case script.Unit != "":
@@ -83,33 +70,18 @@ func (n Network) runProbes(ctx context.Context, check ServerCheck) error {
 		return run(probes[0]) // another goroutine would wake another thread
 	}
 
-	results := make([]error, len(probes))
+	failures := make([]error, len(probes))
 	var round sync.WaitGroup
 	for i, p := range probes {
-		round.Go(func() { results[i] = run(p) })
+		round.Go(func() {
+			if err := run(p); err != nil {
+				failures[i] = fmt.Errorf("%s: %w", p.name, err)
+			}
+		})
 	}
 	round.Wait()
 
-	return combineResults(probes, results)
-}
-
-// combineResults returns the result of a round with several probes. It overwrites results.
-func combineResults(probes []namedProbe, results []error) error {
-	// Only a script returns a success with more information, so there is at most one.
-	var pass error
-	for i, err := range results {
-		if passes(err) {
-			pass = err
-			results[i] = nil
-		} else if err != nil {
-			results[i] = fmt.Errorf("%s: %w", probes[i].name, err)
-		}
-	}
-
-	if err := joinErrors(results); err != nil {
-		return err
-	}
-	return pass
+	return joinErrors(failures)
 }
 
 // kind is one kind of probe of a server.

@@ -45,7 +45,7 @@ type Findings struct {
 	galeraCommitted int64
 }
 
-// Notes collects the findings of a round from its concurrent probes. It travels in the round's context.
+// Notes collects the findings of a round from its concurrent probes. Run hands it to them in their context.
 type Notes struct {
 	Input
 	// killedBefore is from the previous round.
@@ -65,7 +65,9 @@ type Notes struct {
 	leader  *NamedLeader
 	replica atomic.Pointer[ReplicaReading]
 
-	// The remaining fields become those of Findings.
+	// The remaining fields become those of Result.
+	weight                                atomic.Pointer[int]
+	running                               atomic.Pointer[RunningProcesses]
 	patroni                               Patroni
 	writeBlock                            atomic.Pointer[string]
 	expiry                                expiryTrace
@@ -88,8 +90,7 @@ func NewNotes(input Input, last Findings) *Notes {
 // IsDialing reports whether a probe waits for a connection. It may be called during the round.
 func (n *Notes) IsDialing() bool { return n.dials.Load() > 0 }
 
-// Findings returns those of a round that has ended.
-func (n *Notes) Findings() Findings {
+func (n *Notes) findings() Findings {
 	f := Findings{
 		Patroni:         n.patroni,
 		WriteBlock:      n.writeBlock.Load(),
@@ -110,12 +111,11 @@ func (n *Notes) Findings() Findings {
 
 type roundNotesKey struct{}
 
-// WithNotes returns the context for the probes of a round.
-func WithNotes(ctx context.Context, notes *Notes) context.Context {
+func withNotes(ctx context.Context, notes *Notes) context.Context {
 	return context.WithValue(ctx, roundNotesKey{}, notes)
 }
 
-// notesOf returns the notes of a round. Those of a trial start empty and are discarded.
+// notesOf returns the notes of a round. Outside Run, they are discarded.
 func notesOf(ctx context.Context) *Notes {
 	if notes, ok := ctx.Value(roundNotesKey{}).(*Notes); ok {
 		return notes

@@ -78,14 +78,14 @@ func (m patroniMember) managesOtherThan(system string) bool {
 // judgeLeader returns the result of a server that has the lock, given that of its database.
 func judgeLeader(database error, notes *Notes) error {
 	// Each further write to the former primary is lost, so the VIP does not wait for the promotion.
-	if IsStandby(database) {
+	if isStandby(database) {
 		notes.writeBlock.Store(new("it has the leader lock, but Patroni has not promoted it yet"))
 		return nil
 	}
 
 	// The lock proves the role of a server that is full or rejects the login. One that hangs may block its Patroni too, so a
 	// promotion elsewhere still counts.
-	if e := AsInconclusive(database); e != nil {
+	if e := asInconclusive(database); e != nil {
 		e.HidesRole = e.TimedOut
 		return *e
 	}
@@ -94,7 +94,7 @@ func judgeLeader(database error, notes *Notes) error {
 
 // judgeFollower returns the result of a server without the lock, given that of its database.
 func judgeFollower(database error, member patroniMember) error {
-	hiddenPrimary := AsInconclusive(database) != nil && member.runsPrimary()
+	hiddenPrimary := asInconclusive(database) != nil && member.runsPrimary()
 	if database == nil || hiddenPrimary {
 		return errors.New("the server accepts writes, but its Patroni does not have the leader lock")
 	}
@@ -107,7 +107,7 @@ func judgeWithoutPatroni(database, cause error) error {
 	case database == nil:
 		// Operators stop Patroni in pause mode. If it has crashed instead, a rival soon gets the lock.
 		return InconclusiveError{Reason: cause, HidesRole: true, Serves: true}
-	case IsStandby(database):
+	case isStandby(database):
 		// Nothing would promote this replica, so it is no standby. Like a stopped server, it casts no doubt on the primary.
 		return StoppedError{Reason: cause}
 	}

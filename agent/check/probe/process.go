@@ -16,18 +16,10 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// RunningProcesses is a success that lasts as long as the processes run. It is returned as an error, like Weight.
+// RunningProcesses keeps a process check passing for as long as they run.
 type RunningProcesses struct {
 	wanted    spec.Processes
 	processes []process
-}
-
-// Error describes the success.
-func (r RunningProcesses) Error() string {
-	if len(r.processes) == 1 {
-		return "1 of its processes is running"
-	}
-	return fmt.Sprintf("%d of its processes are running", len(r.processes))
 }
 
 // HasAny reports whether any process is known.
@@ -44,9 +36,9 @@ type process struct {
 	start uint64 // in clock ticks after the boot
 }
 
-// findProcesses looks for the processes in /proc, as pgrep does. It returns a RunningProcesses, or why there are not
-// enough. It starts no program.
-func findProcesses(wanted spec.Processes) error {
+// findProcesses looks for the processes in /proc, as pgrep does. It notes them, or returns why there are not enough.
+// It starts no program.
+func findProcesses(ctx context.Context, wanted spec.Processes) error {
 	found := RunningProcesses{wanted: wanted}
 	all, err := procfs.AllProcs()
 	if err != nil {
@@ -63,7 +55,8 @@ func findProcesses(wanted spec.Processes) error {
 		if matches {
 			found.processes = append(found.processes, p)
 			if len(found.processes) == wanted.Needed() {
-				return found
+				notesOf(ctx).running.Store(&found)
+				return nil
 			}
 		} else if isNamesake {
 			alike = fmt.Sprintf("; process %[1]d has another command line: see ps -fp %[1]d", proc.PID)

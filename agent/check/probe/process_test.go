@@ -42,7 +42,7 @@ func TestFindProcesses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			got := "passed"
-			if err := findProcesses(tt.wanted); !passes(err) {
+			if err := findProcesses(t.Context(), tt.wanted); err != nil {
 				got = anyPID.ReplaceAllString(err.Error(), "$1 PID")
 			}
 			if diff := cmp.Diff(tt.want, got); diff != "" {
@@ -84,8 +84,8 @@ func TestParseStat(t *testing.T) {
 func TestFoundProcessesAreCheckedAgain(t *testing.T) {
 	path := probetest.Program(t, "lvs-proxy-still")
 	end := probetest.Start(t, path, "100")
-	found, ok := errors.AsType[RunningProcesses](findProcesses(spec.Processes{Process: filepath.Base(path)}))
-	if !ok || !found.StillRunning() {
+	found := runningProcesses(t, spec.Processes{Process: filepath.Base(path)})
+	if found == nil || !found.StillRunning() {
 		t.Fatal("it does not run")
 	}
 	reused := RunningProcesses{found.wanted, []process{{found.processes[0].proc, 1}}}
@@ -109,10 +109,10 @@ func BenchmarkProcess(b *testing.B) {
 		b.Fatal(err)
 	}
 	wanted := spec.Processes{Process: strings.TrimSpace(string(self))}
-	found, _ := errors.AsType[RunningProcesses](findProcesses(wanted))
+	found := runningProcesses(b, wanted)
 	b.Run("first", func(b *testing.B) {
 		for b.Loop() {
-			_ = findProcesses(wanted)
+			_ = findProcesses(b.Context(), wanted)
 		}
 	})
 	b.Run("again", func(b *testing.B) {
@@ -120,4 +120,9 @@ func BenchmarkProcess(b *testing.B) {
 			found.StillRunning()
 		}
 	})
+}
+
+func runningProcesses(t testing.TB, wanted spec.Processes) *RunningProcesses {
+	t.Helper()
+	return new(Notes).Run(t.Context(), func(ctx context.Context) error { return findProcesses(ctx, wanted) }).Running
 }

@@ -77,9 +77,9 @@ func joinErrors(results []error) error {
 
 		failed = append(failed, err.Error())
 		allLocal = allLocal && IsLocal(err)
-		allMayMislead = allMayMislead && (MayMislead(err) || IsTimeout(err))
+		allMayMislead = allMayMislead && (mayMislead(err) || isTimeout(err))
 		anyConclusive = anyConclusive || isConclusive(err)
-		if e := AsInconclusive(err); e != nil {
+		if e := asInconclusive(err); e != nil {
 			inconclusive.FullPort = cmp.Or(inconclusive.FullPort, e.FullPort)
 			inconclusive.OnlySlow = inconclusive.OnlySlow || e.OnlySlow
 			inconclusive.Rejected = inconclusive.Rejected || e.Rejected
@@ -98,11 +98,11 @@ func joinErrors(results []error) error {
 	case !anyConclusive:
 		inconclusive.Reason = joined
 		return inconclusive
-	case slices.ContainsFunc(results, IsStandby):
+	case slices.ContainsFunc(results, isStandby):
 		return StandbyError{Reason: joined}
-	case slices.ContainsFunc(results, IsStopped):
+	case slices.ContainsFunc(results, isStopped):
 		return StoppedError{Reason: joined}
-	case slices.ContainsFunc(results, IsDown):
+	case slices.ContainsFunc(results, isDown):
 		return downError{joined}
 	case allMayMislead:
 		return misleadingError{joined}
@@ -111,4 +111,4 @@ func joinErrors(results []error) error {
 }
 
 // isConclusive reports whether a failure is known to be that of the server.
-func isConclusive(failure error) bool { return !IsLocal(failure) && AsInconclusive(failure) == nil }
+func isConclusive(failure error) bool { return !IsLocal(failure) && asInconclusive(failure) == nil }

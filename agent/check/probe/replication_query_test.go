@@ -45,7 +45,7 @@ func TestRedisPassesWhetherOrNotItReportsReplication(t *testing.T) {
 		query := &ReplicationQuery{}
 
 		script := spec.CheckScript{Probes: spec.Probes{Redis: &spec.DatabaseCheck{Port: new(6379), Role: spec.RolePrimary}}}
-		err := network.Script(WithNotes(t.Context(), NewNotes(Input{Replication: query}, Findings{})), script)
+		err := network.Script(withNotes(t.Context(), NewNotes(Input{Replication: query}, Findings{})), script)
 		if read := query.State.Stream != ""; err != nil || read != readable {
 			t.Errorf("%s: result %v, state %+v (%v)", rule, err, query.State, query.Err)
 		}

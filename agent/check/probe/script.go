@@ -56,10 +56,14 @@ func (p scriptProbe) Probe(ctx context.Context, server netip.AddrPort) error {
 		return localError{scriptReason(err, command)}
 	}
 	if exit, ok := errors.AsType[*sandbox.ExitError](err); ok && p.script.DynamicWeight && exit.Status >= lowestWeight {
-		return Weight(exit.Status - lowestWeight)
+		ReportWeight(ctx, exit.Status-lowestWeight)
+		return nil
 	}
 	return scriptReason(err, command)
 }
+
+// ReportWeight gives the server of a round a weight, if the round passes.
+func ReportWeight(ctx context.Context, weight int) { notesOf(ctx).weight.Store(&weight) }
 
 // forkFailure matches the last line of dash, BusyBox ash and bash when they cannot start a process. It is strict because
 // a script may also print a similar message from the server.

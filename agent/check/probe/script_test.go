@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -125,14 +126,15 @@ func TestScriptSetsTheWeight(t *testing.T) {
 	for name, tt := range map[string]struct {
 		status  int
 		dynamic bool
-		want    error
+		weight  *int
+		failure error
 	}{
-		"its own":              {0, true, nil},
-		"none":                 {2, true, Weight(0)},
-		"some":                 {12, true, Weight(10)},
-		"the most":             {255, true, Weight(253)},
-		"a failure":            {1, true, errors.New("exit status 1")},
-		"nothing, if not told": {12, false, errors.New("exit status 12")},
+		"its own":              {0, true, nil, nil},
+		"none":                 {2, true, new(0), nil},
+		"some":                 {12, true, new(10), nil},
+		"the most":             {255, true, new(253), nil},
+		"a failure":            {1, true, nil, errors.New("exit status 1")},
+		"nothing, if not told": {12, false, nil, errors.New("exit status 12")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n, path := scriptNetwork(t, fmt.Sprintf("exit %d", tt.status))
@@ -142,17 +144,21 @@ func TestScriptSetsTheWeight(t *testing.T) {
 				Server: key("192.0.2.21:80"),
 				Script: &ServerScript{Name: "load", Command: []string{path}, DynamicWeight: tt.dynamic},
 			}
-			if diff := cmp.Diff(text(tt.want), text(n.Server(ctx, check))); diff != "" {
-				t.Errorf("alone (-want +got):\n%s", diff)
+			run := func() Result {
+				return new(Notes).Run(ctx, func(ctx context.Context) error { return n.Server(ctx, check) })
 			}
+			if got := run(); text(got.Err) != text(tt.failure) || !cmp.Equal(got.Weight, tt.weight) {
+				t.Errorf("alone: %+v", got)
+			}
+
 			check.TCP = &spec.TCPCheck{}
 			check.Server = key(probetest.ClosedPort(t))
 			want := "tcp: connection refused"
-			if _, weight := errors.AsType[Weight](tt.want); !weight && tt.want != nil {
-				want += "; script: " + tt.want.Error()
+			if tt.failure != nil {
+				want += "; script: " + tt.failure.Error()
 			}
-			if diff := cmp.Diff(want, text(n.Server(ctx, check))); diff != "" {
-				t.Errorf("beside a check that fails (-want +got):\n%s", diff)
+			if got := run(); text(got.Err) != want || got.Weight != nil {
+				t.Errorf("beside a check that fails: %+v, want %q", got, want)
 			}
 		})
 	}

@@ -44,7 +44,7 @@ func (c ServerCheck) withoutPasswords(result error) error {
 func quotesNothing(result error) bool {
 	_, isSystemError := errors.AsType[syscall.Errno](result)
 	_, isTimeout := errors.AsType[TimeoutError](result)
-	return isSystemError || isTimeout || IsStandby(result) || passes(result)
+	return isSystemError || isTimeout || isStandby(result)
 }
 
 // redactedError has a reason without secrets. It keeps its cause, whose type decides how the result counts.

@@ -21,7 +21,7 @@ func probeUnit(t *testing.T, u *Units, timeout time.Duration) error {
 func TestUnitCheckIsInconclusiveWithoutTheBus(t *testing.T) {
 	t.Parallel()
 	units := &Units{Socket: filepath.Join(t.TempDir(), "bus")}
-	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) || AsInconclusive(err).Unit != spec.UnitUnknown {
+	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) || asInconclusive(err).Unit != spec.UnitUnknown {
 		t.Errorf("without a socket: %v", err)
 	}
 
@@ -63,13 +63,13 @@ func TestUnitThatDiesWhileTheBusIsAwayFails(t *testing.T) {
 
 	write("populated 1\n")
 	units := &Units{Socket: filepath.Join(root, "bus"), processes: map[string]unitProcesses{"web.service": processesIn("/", []string{root})}}
-	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) || AsInconclusive(err).Unit != spec.UnitRunning {
+	if err := probeUnit(t, units, time.Minute); !errors.Is(err, spec.ErrInconclusive) || asInconclusive(err).Unit != spec.UnitRunning {
 		t.Errorf("while it runs: %v", err)
 	}
 
 	for state, change := range map[string]func(){"empty": func() { write("populated 0\n") }, "removed": func() { _ = os.Remove(events) }} {
 		change()
-		if err := probeUnit(t, units, time.Minute); !IsDown(err) || errors.Is(err, spec.ErrInconclusive) {
+		if err := probeUnit(t, units, time.Minute); !isDown(err) || errors.Is(err, spec.ErrInconclusive) {
 			t.Errorf("with its control group %s: %v", state, err)
 		}
 	}

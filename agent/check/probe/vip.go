@@ -27,8 +27,7 @@ func (n Network) serverWithVIP(ctx context.Context, check ServerCheck) error {
 	go func() { onVIP <- n.probeVIP(ctx, check) }()
 
 	result := n.runProbes(ctx, check)
-	failed := result != nil && !passes(result)
-	if failed && isConclusive(result) {
+	if result != nil && isConclusive(result) {
 		cancel()
 		<-onVIP
 		return result

@@ -77,9 +77,10 @@ func (w *Watch) sendDatagrams(ctx context.Context, p *plan) (r round) {
 func (w *Watch) sendEmpty(ctx context.Context, to netip.AddrPort, lateErrors *probe.LateErrors) (_ outcome, reason string) {
 	ctx, cancel := probe.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	ctx = probe.WithNotes(ctx, probe.NewNotes(probe.Input{LateErrors: lateErrors}, probe.Findings{}))
 
-	err := w.config.Network.Server(ctx, probe.ServerCheck{Server: spec.ServerKey{Address: to}, UDP: &spec.UDPCheck{}})
+	check := probe.ServerCheck{Server: spec.ServerKey{Address: to}, UDP: &spec.UDPCheck{}}
+	notes := probe.NewNotes(probe.Input{LateErrors: lateErrors}, probe.Findings{})
+	err := notes.Run(ctx, func(ctx context.Context) error { return w.config.Network.Server(ctx, check) }).Err
 	switch {
 	case err == nil:
 		return passed, ""
