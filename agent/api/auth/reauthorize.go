@@ -7,12 +7,14 @@ import (
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpserver"
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/problem"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/quota"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 )
 
-// reauthorizeInterval is how often the credentials of a stream or long poll are checked again.
-const reauthorizeInterval = 250 * time.Millisecond
+// reauthorizeInterval is how often the credentials of a stream or long poll are checked again. Connection sync keeps
+// a stream open for good, so the checks share the wakeups of its hellos.
+const reauthorizeInterval = time.Second
 
 // reauthorizeKey is the context key of a func() *problem.Error that authorizes the request again.
 type reauthorizeKey struct{}
@@ -39,7 +41,7 @@ func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request
 	})
 
 	if r.Method == http.MethodGet || r.Method == http.MethodHead {
-		watcher := time.AfterFunc(reauthorizeInterval, func() {
+		watcher := time.AfterFunc(housekeeping.Until(reauthorizeInterval), func() {
 			defer cancel()
 			awaitRevocation(ctx)
 		})
@@ -52,7 +54,7 @@ func (a *authenticator) serveUntilRevoked(w http.ResponseWriter, r *http.Request
 // awaitRevocation returns when a request has ended or is no longer authorized.
 func awaitRevocation(ctx context.Context) {
 	for Reauthorize(ctx) == nil {
-		if !goroutine.Sleep(ctx, reauthorizeInterval) {
+		if !goroutine.Sleep(ctx, housekeeping.Until(reauthorizeInterval)) {
 			return
 		}
 	}

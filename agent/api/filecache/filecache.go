@@ -13,9 +13,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// CheckInterval is the maximum age of a cached value. Reloading unchanged files recovers from transient errors and
-// catches writes that timestamps are too coarse to show.
-const CheckInterval = time.Second
+const (
+	// maxAge catches the changes that no stamp shows, as on some network file systems.
+	maxAge = 30 * time.Second
+	// RetryInterval is the maximum age of a doubtful result: an error, or the content of a file that was so new that a further write
+	// could have the same timestamps.
+	RetryInterval = time.Second
+)
 
 // Cache holds a value that is derived from files, and reloads it when they change. The value that load returns
 // takes effect even with an error, so a broken file cannot keep revoked credentials alive.
@@ -26,11 +30,11 @@ type Cache[T any] struct {
 	load    func() (T, error) // never called concurrently
 	onError func(error)       // called when the error changes
 
-	mu     sync.Mutex
-	value  T
-	err    error
-	stamps []stamp
-	loaded time.Time
+	mu      sync.Mutex
+	value   T
+	err     error
+	stamps  []stamp
+	expires time.Time
 }
 
 // stamp identifies the content of a file. It also shows a file that was replaced within the resolution of the clock,
@@ -70,7 +74,7 @@ func (r *Cache[T]) Err() error {
 func (r *Cache[T]) Reload() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.loaded = time.Time{}
+	r.expires = time.Time{}
 	r.refresh()
 	return r.err
 }
@@ -78,13 +82,17 @@ func (r *Cache[T]) Reload() error {
 func (r *Cache[T]) refresh() {
 	stamps := r.stat()
 	isUnchanged := r.stamps != nil && equalStamps(r.stamps, stamps)
-	if time.Since(r.loaded) < CheckInterval && isUnchanged {
+	if isUnchanged && time.Now().Before(r.expires) {
 		return
 	}
 
 	r.stamps = stamps
-	r.loaded = time.Now()
 	value, err := r.load()
+
+	r.expires = time.Now().Add(maxAge)
+	if err != nil || !isUnchanged {
+		r.expires = time.Now().Add(RetryInterval)
+	}
 
 	// Such an error says nothing about the files, so what was read from them stands.
 	if isUnchanged && lacksResources(err) {

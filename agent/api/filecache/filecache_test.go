@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestOnlyAnUnchangedFileOutlastsALackOfResources(t *testing.T) {
@@ -51,4 +53,39 @@ func TestOnlyAnUnchangedFileOutlastsALackOfResources(t *testing.T) {
 			t.Errorf("%s: it does not recover: %v", name, err)
 		}
 	}
+}
+
+func TestAnUnchangedFileIsRarelyReadAgain(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), "ca.pem")
+
+	synctest.Test(t, func(t *testing.T) {
+		var reads int
+		var failure error
+		cache, _ := New(func() (int, error) { reads++; return reads, failure }, func(error) {}, path)
+
+		wantReads := func(when string, during time.Duration, want int) {
+			t.Helper()
+			before := reads
+			for range during / RetryInterval {
+				time.Sleep(RetryInterval)
+				cache.Get()
+			}
+			if reads-before != want {
+				t.Errorf("%s: %d reads in %s, want %d", when, reads-before, during, want)
+			}
+		}
+
+		wantReads("after the first read", maxAge, 1)
+		wantReads("later", 2*maxAge, 2)
+
+		if err := os.WriteFile(path, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		wantReads("after a change", 5*RetryInterval, 2)
+
+		failure = syscall.EACCES
+		_ = cache.Reload()
+		wantReads("after an error", 5*RetryInterval, 5)
+	})
 }

@@ -45,7 +45,7 @@ func TestReplacedCertificateIsServed(t *testing.T) {
 	if err := os.WriteFile(cert, []byte("half a certificate"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(filecache.CheckInterval + 100*time.Millisecond)
+	time.Sleep(filecache.RetryInterval + 100*time.Millisecond)
 	if got := shown(); got != first {
 		t.Errorf("while its file is written %s is shown, want %s", got, first)
 	}

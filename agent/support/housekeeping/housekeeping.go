@@ -21,8 +21,11 @@ var lead atomic.Int64
 func SetEpoch(t time.Time) { lead.Store(int64(epoch.Sub(t))) }
 
 // Next returns a channel that receives at the next multiple of period since the process started.
-func Next(period time.Duration) <-chan time.Time {
-	return time.After(time.Until(Floor(time.Now().Add(period), period)))
+func Next(period time.Duration) <-chan time.Time { return time.After(Until(period)) }
+
+// Until returns the time until then.
+func Until(period time.Duration) time.Duration {
+	return time.Until(Floor(time.Now().Add(period), period))
 }
 
 // Floor rounds a time down to such a multiple.
