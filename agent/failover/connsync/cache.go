@@ -9,6 +9,9 @@ import (
 // MaxRecords bounds the cache. UDP flows, which are cheap to create, get at most half of it.
 const MaxRecords = 500_000
 
+// bytesPerRecord bounds the average size of the records. Only the data of a persistence engine, or a faulty peer, makes one larger.
+const bytesPerRecord = 128
+
 // cache has the latest record of each open connection. A record keeps its slot, so a peer can read the cache piece by
 // piece while it changes. Times count from the start of the session.
 //
@@ -20,6 +23,8 @@ type cache struct {
 	free  []uint32
 	// flows counts the records of UDP flows.
 	flows int
+	// size and overtakenSize are the bytes of the records in slots and in overtaken.
+	size, overtakenSize int
 	// overflowed is when a record last did not fit, or 0.
 	overflowed time.Duration
 
@@ -57,7 +62,7 @@ func (c *cache) observe(r record, how Arrival, now time.Duration) {
 	_, alreadyOvertaken := c.overtaken[k]
 	justReplayed := known && c.overtaken != nil && c.slots[i].replayed == c.round
 	if alreadyOvertaken || justReplayed {
-		c.overtaken[k] = slices.Clone(r)
+		c.noteOvertaken(k, r)
 	}
 
 	inherited := how == Received
@@ -72,6 +77,15 @@ func (c *cache) observe(r record, how Arrival, now time.Duration) {
 		c.closed[k] = struct{}{}
 	}
 }
+
+func (c *cache) noteOvertaken(k key, r record) {
+	size := c.overtakenSize + len(r) - len(c.overtaken[k])
+	if c.hasRoomFor(size) {
+		c.overtaken[k], c.overtakenSize = slices.Clone(r), size
+	}
+}
+
+func (c *cache) hasRoomFor(size int) bool { return size <= c.limit*bytesPerRecord }
 
 // isPastHandshake reports whether the record of a SYN is late: a kernel has reported the connection as established.
 func (c *cache) isPastHandshake(r record) bool {
@@ -150,7 +164,7 @@ func (c *cache) knows(r record) bool {
 
 func (c *cache) add(k key, s slot, now time.Duration) {
 	tooManyFlows := s.record.isDatagramFlow() && c.flows >= c.limit/2
-	if len(c.index) >= c.limit || tooManyFlows {
+	if len(c.index) >= c.limit || tooManyFlows || !c.hasRoomFor(c.size+len(s.record)) {
 		c.overflowed = max(now, 1)
 		return
 	}
@@ -159,6 +173,7 @@ func (c *cache) add(k key, s slot, now time.Duration) {
 		c.flows++
 	}
 
+	c.size += len(s.record)
 	i := c.takeSlot()
 	s.record = append(c.slots[i].record, s.record...)
 	c.slots[i] = s
@@ -187,7 +202,14 @@ func (c *cache) remove(k key, i uint32) {
 		c.flows--
 	}
 	delete(c.index, k)
-	c.slots[i] = slot{record: c.slots[i].record[:0]} // the next record reuses the memory
+	c.size -= len(c.slots[i].record)
+
+	// The next record reuses the memory, unless it could hold far more than size accounts for.
+	spare := c.slots[i].record[:0]
+	if cap(spare) > bytesPerRecord {
+		spare = nil
+	}
+	c.slots[i] = slot{record: spare}
 	c.free = append(c.free, i)
 }
 
@@ -229,7 +251,7 @@ func (c *cache) beginLearning() {
 	}
 }
 
-func (c *cache) endLearning() { c.closed, c.overtaken = nil, nil }
+func (c *cache) endLearning() { c.closed, c.overtaken, c.overtakenSize = nil, nil, 0 }
 
 // corrections returns the records that may have reached the kernel just before their older, replayed form.
 func (c *cache) corrections() (records []record) {

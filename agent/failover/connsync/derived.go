@@ -34,8 +34,14 @@ type Derived struct {
 
 // SetServices takes some virtual servers of a new running state, or all without names.
 func (l *Learner) SetServices(d spec.Desired, changed ...string) {
-	gained := l.services.set(d, changed...)
+	l.follow(l.services.set(d, changed...))
+}
 
+// SetInstances is SetServices after a change of the VRRP instances.
+func (l *Learner) SetInstances(d spec.Desired) { l.follow(l.services.setInstances(d)) }
+
+// follow takes the servers that derived sync has begun to cover.
+func (l *Learner) follow(gained []serverKey) {
 	if s := l.currentSession(); s != nil && s.isDerived() && len(gained) > 0 {
 		s.schedule(func(r *restores) {
 			mark(r.returned, gained...)

@@ -42,7 +42,7 @@ func (s *session) watchInherited(ctx context.Context) {
 				s.endGrace()
 				closing.Go(func() { s.closeInherited(ctx, gone) })
 			}
-			if !sleep(ctx, inheritedPoll) {
+			if !sleep(ctx, time.Until(s.nextTick(inheritedPoll))) {
 				return
 			}
 		}

@@ -48,7 +48,7 @@ func (Sockets) OpenMulticast(iface string, address netip.AddrPort, ttl int) (Net
 // OpenLoopback implements Host.
 func (Sockets) OpenLoopback() (Network, error) { return openLoopback() }
 
-// Config is what a Learner needs. All fields are required.
+// Config is what a Learner needs. All fields but LastTick are required.
 type Config struct {
 	Host
 	Partners Partners
@@ -68,6 +68,8 @@ type Config struct {
 	// Prepared reports whether the sync daemons run and the real servers are in the IPVS table. The kernel does not
 	// count a connection for a server that is added later.
 	Prepared func(context.Context) bool
+	// LastTick rounds a time down to a multiple of a period, at which the agent's other periodic jobs run. It may be nil.
+	LastTick func(t time.Time, period time.Duration) time.Time
 	// Changed is called when the State may have changed. It must not block.
 	Changed func()
 	Log     *slog.Logger
@@ -94,7 +96,7 @@ type State struct {
 	BlockedIn, BlockedOut bool
 	// Behind means that connections have arrived faster than they were copied, and that some may still be missing.
 	Behind bool
-	// Overflowed means that the cache lacks connections, because there were more than MaxRecords.
+	// Overflowed means that the cache lacks connections, because there were more than MaxRecords, or too large ones.
 	Overflowed bool
 	// ConntrackError is why source NAT ports could not be copied within the last minute.
 	ConntrackError error

@@ -19,6 +19,8 @@ const (
 	frameHeader = 2
 	// outboxSize holds about 100,000 IPv4 records.
 	outboxSize = 4 << 20
+	// Below that size, the outbox grows to hold the frames of at least backlogTime. A reader that stalls gives up long before.
+	backlogTime = time.Minute
 	// maxBatch bounds what a reader takes at a time. Any frame fits.
 	maxBatch = frameHeader + math.MaxUint16
 )
@@ -28,12 +30,15 @@ var ErrNotOffered = errors.New("this director derives no connection sync")
 
 // outbox has the latest frames for all readers. It never waits for one, and its memory does not depend on their number.
 //
-// Positions count the bytes that were ever added. The ring has those from end-len(ring) on, and every reader is at the start of a
-// frame.
+// Positions count the bytes that were ever added. The ring has those from first to end, and every reader is at the start of a frame.
 type outbox struct {
-	mu   sync.Mutex
-	ring []byte
-	end  uint64
+	mu         sync.Mutex
+	ring       []byte
+	limit      int
+	first, end uint64
+	// recent is the number of bytes since a time less than backlogTime ago.
+	recent      int
+	recentSince time.Time
 	// added is closed by the next frame. It is nil while no reader waits.
 	added  chan struct{}
 	closed bool
@@ -41,11 +46,13 @@ type outbox struct {
 	lastRead time.Time
 }
 
-func newOutbox(size int) *outbox { return &outbox{ring: make([]byte, size)} }
+func newOutbox(limit int) *outbox { return &outbox{limit: limit} }
 
 func (o *outbox) add(message []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
+
+	o.reserve(frameHeader + len(message))
 
 	var header [frameHeader]byte
 	binary.BigEndian.PutUint16(header[:], uint16(len(message)))
@@ -83,10 +90,32 @@ func (o *outbox) wakeReaders() {
 	}
 }
 
+// reserve keeps the ring at twice the size of the recent frames, so that it also has those of the period before.
+func (o *outbox) reserve(size int) {
+	if time.Since(o.recentSince) >= backlogTime {
+		o.recent, o.recentSince = 0, time.Now()
+	}
+	o.recent += size
+	if len(o.ring) >= min(2*o.recent, o.limit) {
+		return
+	}
+
+	var content []byte
+	if o.end > o.first {
+		content = o.appendAt(nil, o.first, int(o.end-o.first))
+	}
+	o.ring, o.end = make([]byte, min(4*o.recent, o.limit)), o.first
+	o.write(content)
+}
+
 func (o *outbox) write(b []byte) {
 	n := copy(o.ring[o.offset(o.end):], b)
 	copy(o.ring, b[n:])
+
 	o.end += uint64(len(b))
+	if size := uint64(len(o.ring)); o.end-o.first > size {
+		o.first = o.end - size
+	}
 }
 
 // appendAt appends size bytes from a position on.
@@ -141,7 +170,7 @@ func (s *Stream) take() (added <-chan struct{}) {
 	defer o.mu.Unlock()
 
 	s.batch, o.lastRead = s.batch[:0], time.Now()
-	if isOvertaken := o.end-s.position > uint64(len(o.ring)); isOvertaken {
+	if isOvertaken := s.position < o.first; isOvertaken {
 		s.position = o.end
 		s.batch = binary.BigEndian.AppendUint16(s.batch, 0)
 	}

@@ -4,12 +4,14 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"math"
 	"slices"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 // nextMessages decodes the next batch of a stream.
@@ -138,4 +140,36 @@ func TestTruncatedFrameIsNoMessage(t *testing.T) {
 			t.Errorf("%q has the message %q and the error %v", stream, message, err)
 		}
 	}
+}
+
+func TestOutboxGrowsOnlyWithItsTraffic(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		o := newOutbox(outboxSize)
+		hello := make([]byte, 40)
+		for range 2 * time.Hour / helloInterval {
+			o.add(hello)
+			time.Sleep(helloInterval)
+		}
+		if len(o.ring) > 16<<10 {
+			t.Errorf("hellos alone take %d bytes", len(o.ring))
+		}
+
+		// A burst that fits the limit loses nothing, although the ring grows under its reader.
+		stream, want := o.newStream(), []byte{}
+		for n := 0; len(want) < outboxSize-maxMessage; n++ {
+			message := bytes.Repeat([]byte{byte(n)}, 1+n%(maxMessage-frameHeader))
+			o.add(message)
+			want = append(binary.BigEndian.AppendUint16(want, uint16(len(message))), message...)
+		}
+		o.close()
+
+		var got []byte
+		for batch := stream.Next(t.Context()); batch != nil; batch = stream.Next(t.Context()) {
+			got = append(got, batch...)
+		}
+		if !bytes.Equal(got, want) {
+			t.Errorf("read %d bytes that differ from the %d that were added", len(got), len(want))
+		}
+	})
 }

@@ -123,11 +123,10 @@ func RemoteServices(d spec.Desired, own []netip.Addr) (services []netip.AddrPort
 // OnlyBalancing returns the VRRP instances whose connections another director can continue: their sync group has virtual servers, all
 // of which are synced and end on other hosts, and it shows no sign of a service on the directors.
 func OnlyBalancing(d spec.Desired, facts recommended.Facts) map[string]bool {
-	synced := SyncedPart(d).VirtualServers
+	isSynced := syncTest(d)
 	balanced, tiedToHost := map[netip.Addr]bool{}, map[netip.Addr]bool{}
 	for name, v := range d.VirtualServers {
-		_, isSynced := synced[name]
-		if isSynced && !mayBeLocal(d, name, facts.Addresses) {
+		if isSynced(v) && !mayBeLocal(d, name, facts.Addresses) {
 			balanced[v.Address] = true
 		} else if v.TracksConnections() {
 			tiedToHost[v.Address] = true

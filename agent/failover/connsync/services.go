@@ -28,6 +28,8 @@ type serverKey struct {
 type services struct {
 	mu      sync.RWMutex
 	desired spec.Desired
+	// instances returns the VRRP instances of each VIP in desired.
+	instances func() map[netip.Addr][]string
 	// names has the virtual server of each key, and keys is its inverse.
 	names map[ipvs.ServiceKey]string
 	keys  map[string]ipvs.ServiceKey
@@ -58,12 +60,33 @@ func (s *services) set(d spec.Desired, changed ...string) (gained []serverKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.desired = d
 	if len(changed) == 0 {
 		changed = slices.AppendSeq(slices.Collect(maps.Keys(s.keys)), maps.Keys(d.VirtualServers))
 		slices.Sort(changed)
 		changed = slices.Compact(changed)
 	}
+	return s.update(d, changed)
+}
+
+// setInstances is set for the virtual servers whose coverage differs with other VRRP instances.
+func (s *services) setInstances(d spec.Desired) (gained []serverKey) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	var changed []string
+	derivesSync := d.DerivesSync()
+	for name, v := range d.VirtualServers {
+		if derivesSync(v) != s.covered[s.keys[name]] {
+			changed = append(changed, name)
+		}
+	}
+	return s.update(d, changed)
+}
+
+// update implements set. The caller must hold mu.
+func (s *services) update(d spec.Desired, changed []string) (gained []serverKey) {
+	s.desired = d
+	s.instances = sync.OnceValue(func() map[netip.Addr][]string { return instancesByVIP(d) })
 
 	// A rename passes a key from one name to another, so all former entries go first.
 	wasCovered := map[ipvs.ServiceKey]bool{}
@@ -241,18 +264,26 @@ func (s *services) allInstances(key ipvs.ServiceKey, passes func(instance string
 		return false
 	}
 
+	names := s.instances()[v.Address]
+	if _, follows := s.desired.VRRPInstances[v.Follow]; follows {
+		names = append(slices.Clip(names), v.Follow)
+	}
+
 	// A firewall mark may match the VIPs of any instance, so another director may forward some of its clients.
-	matchesAnyVIP := v.FirewallMark != 0 && v.Follow == ""
-	found := false
-	for name, instance := range s.desired.VRRPInstances {
-		if matchesAnyVIP || v.Follow == name || slices.Contains(instance.VIPs(), v.Address) {
-			if !passes(name) {
-				return false
-			}
-			found = true
+	if v.FirewallMark != 0 && v.Follow == "" {
+		names = slices.Collect(maps.Keys(s.desired.VRRPInstances))
+	}
+	return len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return !passes(name) })
+}
+
+func instancesByVIP(d spec.Desired) map[netip.Addr][]string {
+	all := map[netip.Addr][]string{}
+	for name, v := range d.VRRPInstances {
+		for _, vip := range v.VIPs() {
+			all[vip] = append(all[vip], name)
 		}
 	}
-	return found
+	return all
 }
 
 // translates reports whether a service has source NAT. The caller must hold mu.
@@ -386,12 +417,15 @@ func (f *filter) mayStayUnbound(host netip.Addr) bool {
 
 // SyncedPart returns a state with only the virtual servers whose connections are synced.
 func SyncedPart(d spec.Desired) spec.Desired {
-	if d.IPVSSettings != nil && d.IPVSSettings.ConnectionSync != nil {
-		return d
-	}
-
-	derivesSync := d.DerivesSync()
+	isSynced := syncTest(d)
 	d.VirtualServers = maps.Clone(d.VirtualServers)
-	maps.DeleteFunc(d.VirtualServers, func(_ string, v spec.VirtualServer) bool { return !derivesSync(v) })
+	maps.DeleteFunc(d.VirtualServers, func(_ string, v spec.VirtualServer) bool { return !isSynced(v) })
 	return d
+}
+
+func syncTest(d spec.Desired) func(spec.VirtualServer) bool {
+	if d.IPVSSettings != nil && d.IPVSSettings.ConnectionSync != nil {
+		return func(spec.VirtualServer) bool { return true }
+	}
+	return d.DerivesSync()
 }

@@ -221,18 +221,26 @@ func (s *session) run(ctx context.Context) error {
 		s.assist(ctx)
 	})
 
-	tick := time.NewTicker(helloInterval)
-	defer tick.Stop()
 	for {
+		next := s.nextTick(helloInterval)
 		if err := s.tick(); errors.Is(err, errInterfaceGone) {
 			return err
 		}
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-tick.C:
+		case <-time.After(time.Until(next)):
 		}
 	}
+}
+
+// nextTick returns a time up to a period from now, at which the agent wakes for its other jobs too.
+func (s *session) nextTick(period time.Duration) time.Time {
+	next := time.Now().Add(period)
+	if s.LastTick != nil {
+		return s.LastTick(next, period)
+	}
+	return next
 }
 
 func (s *session) tick() error {

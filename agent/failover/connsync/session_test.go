@@ -367,6 +367,40 @@ func TestCacheIsBoundedAndKeepsRoomForTCP(t *testing.T) {
 	}
 }
 
+func TestCacheIsBoundedInBytes(t *testing.T) {
+	t.Parallel()
+	const limit = 100
+	c := newCache(limit)
+	held := func() (size int) {
+		for _, s := range c.slots {
+			size += cap(s.record)
+		}
+		for _, r := range c.overtaken {
+			size += len(r)
+		}
+		return size
+	}
+
+	// Each round replaces small records by large ones, and closes them.
+	c.beginLearning()
+	for round := range 5 {
+		for i := round * limit; i < (round+1)*limit; i++ {
+			c.replay(open(i), time.Second)
+			c.observe(append(open(i), make([]byte, 900)...), Received, time.Second)
+		}
+		if held() > 3*limit*bytesPerRecord || c.overflowed == 0 {
+			t.Fatalf("round %d: it holds %d bytes, and has overflowed at %s", round, held(), c.overflowed)
+		}
+		for i := round * limit; i < (round+1)*limit; i++ {
+			c.observe(closed(i), Received, time.Second)
+		}
+	}
+
+	if c.observe(open(0), Sent, time.Second); len(c.index) != 1 || c.size != len(open(0)) {
+		t.Errorf("afterward, it has %d records of %d bytes", len(c.index), c.size)
+	}
+}
+
 func TestDamagedMessagesYieldOnlyWholeRecords(t *testing.T) {
 	t.Parallel()
 	dice := rand.New(rand.NewPCG(3, 4))
