@@ -98,7 +98,7 @@ REMAINING = $(if $(wildcard $(REPORT)/unit-long.report),testacc-long,test-guides
 test-long: lab-tools acc-tools ## after `make test`, run the remaining long tests, and each real-kernel and systemd scenario
 	@rm -f $(foreach suite,$(LONG_SUITES),'$(REPORT)/$(suite).report')
 	@$(call in-turn,builds-and-tools $(REMAINING) scenarios-and-sim lab-stacks lab-emulated lab-cluster); \
-	  $(SUMMARY) -complete $(SHORT_SUITES) $(PR_SUITES) $(LONG_SUITES); exit $$status
+	  $(SUMMARY) -complete $(SHORT_SUITES) $(SHORT_SIM) $(PR_SUITES) $(LONG_SUITES); exit $$status
 
 # Each of these pairs parts that would leave a CPU idle. Only the first runs compilers at normal priority.
 .PHONY: builds-and-tools unit-and-acc-long scenarios-and-sim sim-and-spare
@@ -130,7 +130,7 @@ all-unit: needed ## run the unit, wire and tool tests with all cases
 	@$(call in-turn,test-build unit unit-sim wire build-variants test-tools); exit $$status
 
 all-acc: ## run the acceptance tests with all cases, and the short ones with OpenTofu
-	@$(call in-turn,testacc 'testacc-tofu LVS_ALL_CASES='); exit $$status
+	@$(call in-turn,'testacc LVS_REAL_TERRAFORM=1' 'testacc-tofu LVS_ALL_CASES='); exit $$status
 
 all-lab: ## run the real-kernel and systemd tests with all cases
 	@$(call in-turn,lab-build lab-scenarios lab-stacks lab-emulated lab-cluster); exit $$status

@@ -226,7 +226,7 @@ func lookup[K comparable, V any](m map[K]V, key K) (any, bool) {
 }
 
 // eachKind runs a test for each kind of resource, on two directors of its own. The kinds share their lifecycle code,
-// so CI runs one kind, which differs from test to test. `make test-all` runs the whole matrix.
+// so a short run has one kind, which differs from test to test.
 func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDirector, block string)) {
 	cases := objectCases()
 	order := func(name string) uint32 { return crc32.ChecksumIEEE([]byte(t.Name() + name)) }
@@ -235,7 +235,7 @@ func eachKind(t *testing.T, test func(t *testing.T, o objectCase, d1, d2 *testDi
 		o := cases[name]
 		t.Run(name, func(t *testing.T) {
 			if i > 0 {
-				testmark.Full(t, "the same test for "+names[0])
+				testmark.Long(t)
 			}
 			t.Parallel()
 			directors := newDirectors(t, "d1", "d2")

@@ -39,7 +39,10 @@ type standIn struct {
 }
 
 // standInAllowed is false in the runs that are about the real program: `make test-all` and `make testacc-tofu`.
-func standInAllowed() bool { return !testmark.AllCases() && !isOpenTofu }
+func standInAllowed() bool { return !needsRealTerraform && !isOpenTofu }
+
+// needsRealTerraform is read before TestMain clears the environment.
+var needsRealTerraform = os.Getenv("LVS_REAL_TERRAFORM") != ""
 
 // forksTerraform marks a test as long, unless all tests of this run fork Terraform.
 func forksTerraform(t *testing.T) {

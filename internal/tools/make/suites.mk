@@ -130,8 +130,10 @@ unit-long: testrun
 unit-sim: testrun
 	@$(call run-suite,sim,$(SIMULATION),,-- $(SHORT))
 
+# SHORT_SIM is the suite of unit-sim if that has run, whose cases then need no repeat. `go test -exec nice` would bypass the test cache.
+SHORT_SIM = $(if $(wildcard $(REPORT)/sim.report),sim)
 sim-long: testrun
-	@$(call run-suite,sim-long,$(SIMULATION),,-- -exec 'nice -n 15')
+	@renice --priority 15 $$$$ >/dev/null; $(call run-suite,sim-long,$(SIMULATION),,$(addprefix -omitted-by ,$(SHORT_SIM)) --)
 
 wire: needed unit-tools ## run the tests that use network namespaces; CI runs them in test-race
 	@$(CGO_ENV); $(call run-suite,wire,$(WIRE),,-- -p 3 -parallel 4 $(RACE))
@@ -147,11 +149,11 @@ build-variants: ## test agent/kernel/rawsys as a debugger builds it, and its por
 	@$(GO) test -vet=off -tags=portable -run '^TestEventLoop' ./agent/vrrp
 
 .PHONY: testacc testacc-long
-testacc: testrun terraform $(if $(LVS_ALL_CASES),acc-tools) ## run the provider's short acceptance tests; RACE=-race, LVS_ALL_CASES=1 runs all on real Terraform
+testacc: testrun terraform $(if $(LVS_ALL_CASES),acc-tools) ## run the provider's short acceptance tests; RACE=-race, LVS_ALL_CASES=1 runs all, LVS_REAL_TERRAFORM=1 uses no stand-in
 	@$(ACC_ENV); $(call run-suite,acc,$(ACC),,-- -parallel 8 $(RACE) $(SHORT))
 
 testacc-long: acc-tools
-	@$(ACC_ENV); $(call run-suite,acc-long,$(ACC),,-omitted-by acc -- -parallel 8 $(RACE))
+	@$(ACC_ENV); $(call run-suite,acc-long,$(ACC),,-omitted-by acc -- -count=1 -parallel 8 $(RACE))
 
 # These include long tests, because a stale guide should not wait for test-long.
 .PHONY: test-guides
@@ -206,7 +208,7 @@ race-wire: unit-tools
 
 .PHONY: test-summary
 test-summary: testrun ## summarize the results of the last test, test-pr, test-long and test-race; fails if a test failed or never ran
-	@$(SUMMARY) -complete $(SHORT_SUITES) $(PR_SUITES) $(LONG_SUITES) $(RACE_SUITES)
+	@$(SUMMARY) -complete $(SHORT_SUITES) $(SHORT_SIM) $(PR_SUITES) $(LONG_SUITES) $(RACE_SUITES)
 
 .PHONY: testacc-list
 testacc-list: ## list the cases that the last `make testacc` ran for each resource

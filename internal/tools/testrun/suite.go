@@ -63,9 +63,10 @@ func (s suite) run() error {
 func (s suite) rerun(name string, root testID, tests []testID, before report) (report, error) {
 	fmt.Fprintf(s.output, "%s: rerunning %s alone\n", s.name, root)
 	s.name, s.alone = name, true
+	s.flags = append(slices.Clone(s.flags), "-count=1")
 	// Subtests may depend on earlier ones, so all that ran before run again, except independent ones that passed.
 	if skip := before.independentPasses(root); len(skip) > 0 {
-		s.flags = append(slices.Clone(s.flags), "-skip="+runPattern(skip))
+		s.flags = append(s.flags, "-skip="+runPattern(skip))
 	}
 	subset := slices.DeleteFunc(slices.Clone(tests), func(id testID) bool { return id.root() != root })
 	if len(subset) == 0 {
@@ -136,7 +137,7 @@ func (s suite) goTest(packages []string, tests []testID) (r report, err error) {
 	args := append([]string{"--format=pkgname-and-test-fails", "--format-hide-empty-pkg", "--hide-summary=skipped",
 		"--jsonfile=" + events, "--"}, s.flags...)
 	if len(tests) > 0 {
-		args = append(args, "-count=1", "-run="+runPattern(tests))
+		args = append(args, "-run="+runPattern(tests))
 	}
 	cmd := exec.Command(s.gotestsum, append(args, packages...)...)
 	cmd.Stdout, cmd.Stderr = s.output, s.output
@@ -178,5 +179,6 @@ func runPattern(tests []testID) string {
 	for i, id := range tests {
 		alternatives[i] = "^" + strings.ReplaceAll(regexp.QuoteMeta(id.Test), "/", "$/^") + "$"
 	}
+	slices.Sort(alternatives) // the pattern is part of the key of Go's test cache
 	return strings.Join(alternatives, "|")
 }
