@@ -36,7 +36,7 @@ linters:
         serving-pure:
           list-mode: strict
           files: ["**/internal/serving/**", "!$test"]
-          allow: [cmp, fmt, iter, maps, net/netip, slices, strings, sync, time, github.com/lvs-director/terraform-provider-lvs/internal/spec,
+          allow: [cmp, fmt, iter, maps, net/netip, reflect, slices, strings, sync, time, github.com/lvs-director/terraform-provider-lvs/internal/spec,
                   github.com/lvs-director/terraform-provider-lvs/internal/serving$,
                   github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended]
         vrrp-pure:

@@ -173,6 +173,8 @@ type Balancer struct {
 	pending request
 	// observed is written only by passes, with mu held, so a pass may read it without mu.
 	observed observation
+	// others has the services of other programs in it.
+	others map[ipvs.ServiceKey]bool
 }
 
 // New returns a Balancer without starting it.

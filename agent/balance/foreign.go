@@ -50,21 +50,28 @@ func (s *observation) servicesWhere(keep func(ipvs.ServiceKey) bool) (services [
 func (b *Balancer) MayShareTable() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.observed.version == "" || b.observed.isShared()
+	return b.observed.version == "" || len(b.others) > 0
 }
 
 // SharesTable is MayShareTable, but false in doubt.
 func (b *Balancer) SharesTable() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.observed.isShared()
+	return b.observed.table != nil && len(b.others) > 0
 }
 
-func (s *observation) isShared() bool {
-	for key := range s.table {
-		if _, isLeftover := s.leftovers[key]; s.names[key] == "" && !isLeftover {
-			return true
+// noteOthers updates the services of other programs with what a pass has seen. The caller holds mu.
+func (b *Balancer) noteOthers(seen observation) {
+	if !seen.isPart() || b.others == nil {
+		b.others = map[ipvs.ServiceKey]bool{}
+	}
+	for _, key := range seen.services {
+		delete(b.others, key)
+	}
+
+	for key := range seen.table {
+		if _, isLeftover := seen.leftovers[key]; seen.names[key] == "" && !isLeftover {
+			b.others[key] = true
 		}
 	}
-	return false
 }

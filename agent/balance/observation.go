@@ -221,4 +221,5 @@ func (b *Balancer) setObserved(s observation) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.observed.merge(s)
+	b.noteOthers(s)
 }

@@ -32,7 +32,7 @@ func destinationKey(op ipvs.Op) ipvs.DestinationKey {
 
 // mayExpireOrphans is false beside another program's services, whose connections would expire too.
 func (b *Balancer) mayExpireOrphans() bool {
-	return !b.expiresConnections() && b.mayChangeExpiry() && len(b.observed.foreign()) == 0
+	return !b.expiresConnections() && b.mayChangeExpiry() && len(b.others)+len(b.observed.leftovers) == 0
 }
 
 // splitExpiringRemovals separates the removals that have to expire connections, and notes the orphans of the others.

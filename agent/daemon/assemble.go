@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/realserver"
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
 	"github.com/lvs-director/terraform-provider-lvs/agent/balance"
@@ -73,12 +72,12 @@ func assemble(s *system.System, intercept ...func(*httpapi.Config)) parts {
 	a.assembleCommits()
 	a.assembleTenure()
 	a.assembleManualFailovers()
-	a.assembleWitness()
 	a.assemblePartners()
 	a.assembleMembers()
 	a.assembleMaintenance()
 	a.assembleConnectionSync()
 	a.assembleBalancing()
+	a.assembleWitness()
 	a.assembleVRRP()
 	a.assembleKernelSettings()
 	a.assembleAnycast()
@@ -115,7 +114,7 @@ func (a *assembler) assembleCommits() {
 
 	a.applier = apply.New(s)
 	s.Running = a.applier.Running
-	s.Derived, s.ReviewFacts = a.applier.Derived, a.applier.ReviewFacts
+	s.Derived, s.Survey, s.ReviewFacts = a.applier.Derived, a.applier.Survey, a.applier.ReviewFacts
 	s.ReleasedLately = a.applier.ReleasedLately
 
 	s.Store.OnRecorded(func(d spec.Desired, changes []spec.Change, entry spec.HistoryEntry) {
@@ -180,9 +179,11 @@ func (a *assembler) assembleBalancing() {
 		Preserving:      func(reorder func()) error { return s.Settings.Preserving(reorder) },
 
 		ExpiresTemplates: func() bool { return s.Settings.ExpiresTemplates() },
-		Flows:            func(key spec.ServerKey) (uint64, bool) { return conntable.Flows(a.connectionTable(), s.Running(), key) },
+		Flows: func(key spec.ServerKey) (uint64, bool) {
+			return conntable.Flows(a.sys.Host.Connections(), s.Running(), key)
+		},
 		ProbeTemplates: func(key spec.ServerKey) uint64 {
-			return conntable.ProbeTemplates(a.connectionTable(), s.Running(), key, s.DirectorAddresses())
+			return conntable.ProbeTemplates(a.sys.Host.Connections(), s.Running(), key, s.DirectorAddresses())
 		},
 
 		Observer: s.Learner,
@@ -273,7 +274,7 @@ func (a *assembler) assembleKernelSettings() {
 	settings.DerivedSync = s.Learner.NeedsDaemons
 	settings.KeepalivedSyncs = h.Keepalived.Syncs
 	settings.DerivedSyncChanged = s.Waker(system.SyncDaemonsChanged)
-	settings.Survey = func() recommended.Survey { return recommended.SurveyOf(s.Running()) }
+	settings.Survey = s.Survey
 	settings.InterfaceSysctls, settings.Translates = s.InterfaceSysctls, s.Translates
 	settings.MayShareIPVS, settings.HasKubeProxy = s.Balancer.MayShareTable, s.HasKubeProxy
 	settings.FirewallNeeds = func() (bool, string) { return s.FirewallNeedsConntrack(s.Running()) }
@@ -300,7 +301,7 @@ func (a *assembler) assembleKernelSettings() {
 	}
 	s.Witness.Admit = s.Rules.AdmitWitnesses
 
-	s.Firewall = h.WatchFirewall(s.Waker(system.FirewallChanged), s.Log)
+	s.Firewall = h.WatchFirewall(s.Waker(system.FirewallChanged))
 }
 
 // mayBeInTable reports whether IPVS has a service. In doubt it does, so that the service keeps its client filter.

@@ -2,9 +2,7 @@ package daemon
 
 import (
 	"context"
-	"iter"
 	"net/http"
-	"slices"
 	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/api/httpapi"
@@ -15,7 +13,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/peers"
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/relay"
-	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -37,7 +34,7 @@ func (a *assembler) assembleAPI(interceptors ...func(*httpapi.Config)) {
 		Director:    director,
 		Snapshots:   s.Snapshots,
 		Facts:       s.Host.Facts,
-		Connections: a.connectionTable,
+		Connections: a.sys.Host.Connections,
 		Table:       s.Balancer.Table,
 		Collectors:  collectors,
 		Warnings:    func() []string { return a.reporter.Warnings(report.Public).Strings() },
@@ -79,14 +76,6 @@ func (a *assembler) assembleAPI(interceptors ...func(*httpapi.Config)) {
 	live := web.NewLive(s.Directors, httpserver.UntilShutdown)
 	a.routes = sync.OnceValue(func() http.Handler { return live.Handler(httpapi.Routes(api)) })
 	a.metrics = httpapi.MetricsHandler(director, collectors...)
-}
-
-// connectionTable implements httpapi.Config.Connections. It is empty on a host without a connection table.
-func (a *assembler) connectionTable() iter.Seq[conntable.Entry] {
-	if a.sys.Host.Connections == nil {
-		return slices.Values([]conntable.Entry(nil))
-	}
-	return a.sys.Host.Connections()
 }
 
 // sharedElection implements httpapi.Config.Election. Concurrent requests share one read of the state machines.

@@ -223,6 +223,7 @@ func (a *assembler) assembleReadiness() {
 	s.Yielder = &readiness.Yielder{
 		Gate:      s.Gate,
 		Polled:    recent,
+		Matters:   a.reporter.MayMoveVIP,
 		Partners:  s.Partners.Known,
 		Instances: s.Engine.Holding,
 		Yield:     s.Yield,
@@ -425,6 +426,7 @@ func (a *assembler) assembleConnectionSync() {
 		Host:      h.Sync,
 		Partners:  s.Partners,
 		Gone:      s.GoneServers,
+		LastTick:  h.LastTick,
 		Table:     func(yield func(conntable.Entry) bool) { h.Connections()(yield) },
 		Conntrack: a.translations,
 		Remote:    s.RemoteServices,
@@ -463,15 +465,16 @@ func (a *assembler) assembleWitness() {
 	s := a.sys
 
 	observed := system.Observed{
-		System:  s,
-		Network: s.Host.Network,
+		System:       s,
+		Network:      s.Host.Network,
+		Explanations: witness.Explanations{Running: s.Running, Checks: s.Checker, Service: s.Balancer.ServiceStatus},
 		LocalService: func(name string) spec.Answer {
 			return a.reporter.StatusOf(context.Background(), spec.KindVRRPInstance, name).VRRPInstances[name].LocalService
 		},
 	}
 
 	s.Witness = witness.New(observed, a.witnesses, s.Host.Balances)
-	s.Witness.Firewall = s.FateOfProbe
+	s.Witness.Firewall, s.Witness.ExpireFirewall = s.FateOfProbe, s.Host.ExpireFirewall
 	s.Witness.Trace = s.Host.Trace
 	a.writes = confirm.New(observed)
 }

@@ -181,7 +181,8 @@ func (b *mergedService) mayFailOpen(r spec.RealServer) bool {
 // gains names what the directors derive for the configuration, or returns "".
 func (c *configuration) gains() string {
 	stored := c.desired()
-	running, derived := recommended.Derive(stored, recommended.Usual())
+	running := recommended.DerivationOf(stored, recommended.Usual())
+	derived := running.Values
 	derivesSync := stored.DerivesSync()
 	gained := map[string]bool{}
 	gain := func(name string, applies bool) {
@@ -205,7 +206,7 @@ func (c *configuration) gains() string {
 			gain("a reachable sorry server", v.SorryMethod != "")
 		}
 	}
-	for _, s := range recommended.SurveyOf(running).IPVSSysctls() {
+	for _, s := range running.Survey.IPVSSysctls() {
 		gain("safer IPVS sysctls", s.LeftOut == "")
 	}
 

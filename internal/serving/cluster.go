@@ -26,7 +26,7 @@ func (c Cluster) Served(name string) spec.Answer { return c.judge(CanServe).serv
 // Redundant reports whether a service is served, and a second director with the same real servers is ready for it.
 func (c Cluster) Redundant(name string) spec.Answer { return c.judge(CanServe).redundant(name) }
 
-// Judge is a Cluster whose Redundant shares its work between calls. It is not safe for concurrent use.
+// Judge is a Cluster whose methods share their work between calls. It is not safe for concurrent use.
 type Judge struct {
 	Cluster
 	standby *judge
@@ -39,11 +39,11 @@ func (c Cluster) NewJudge() *Judge { return &Judge{c, c.judge(CanServe)} }
 func (j *Judge) Redundant(name string) spec.Answer { return j.standby.redundant(name) }
 
 // SplitBrain names the directors that are all active for the VIP of a service. It is "" unless there are several.
-func (c Cluster) SplitBrain(name string) string {
-	v, _ := c.find(name)
-	active := slices.DeleteFunc(c.names(), func(d string) bool {
-		return c[d] == nil || !Holds(&spec.Snapshot{VRRPInstances: c[d].VRRPInstances}, v.Address)
-	})
+func (c Cluster) SplitBrain(name string) string { return c.judge(CanServe).splitBrain(name) }
+
+func (j *judge) splitBrain(name string) string {
+	v, _ := j.find(name)
+	active := slices.DeleteFunc(j.names(), func(d string) bool { return !j.indexOf(j.Cluster[d]).isActiveFor(v.Address) })
 	if len(active) < 2 {
 		return ""
 	}
@@ -53,17 +53,14 @@ func (c Cluster) SplitBrain(name string) string {
 
 // find returns the directors that have a service, and its spec. During a rollout the specs differ, and that of a
 // director with traffic counts.
-func (c Cluster) find(name string) (v spec.VirtualServer, having []string) {
-	for _, d := range c.names() {
-		if c[d] == nil {
-			continue
-		}
-		service, exists := c[d].VirtualServers[name]
+func (j *judge) find(name string) (v spec.VirtualServer, having []string) {
+	for _, d := range j.names() {
+		service, exists := j.Cluster[d].Service(name)
 		if !exists {
 			continue
 		}
 
-		if having == nil || Carries(c[d], name) {
+		if having == nil || j.carries(j.Cluster[d], name) {
 			v = service.Spec
 		}
 		having = append(having, d)
@@ -73,13 +70,13 @@ func (c Cluster) find(name string) (v spec.VirtualServer, having []string) {
 }
 
 // strongest returns the strongest position for the traffic of a service, and the reachable directors in that role.
-func (c Cluster) strongest(v spec.VirtualServer) (best position, directors []string) {
-	for _, d := range c.names() {
-		if c[d] == nil {
+func (j *judge) strongest(v spec.VirtualServer) (best position, directors []string) {
+	for _, d := range j.names() {
+		if j.Cluster[d] == nil {
 			continue
 		}
 
-		switch own := positionFor(c[d], v); {
+		switch own := j.positionFor(j.Cluster[d], v); {
 		case own.role > best.role:
 			best, directors = own, []string{d}
 		case own.role == best.role:

@@ -60,15 +60,14 @@ type Gap struct {
 
 // Gap compares a reachable director with the holders of a VIP. It prefers a gap that is not intended. Such a gap proves
 // nothing by itself: API clients and old ownership records do not say which directors an object is for.
-func (c Cluster) Gap(director string, vip netip.Addr) (gap Gap) {
-	own := c[director]
+func (j *Judge) Gap(director string, vip netip.Addr) (gap Gap) {
+	c := j.Cluster
 	for _, d := range c.names() {
-		if d == director || !Holds(c[d], vip) {
+		if d == director || !j.standby.locator(c[d], vip).carries() {
 			continue
 		}
 
-		services := c.judge(CanServe).servicesOn(vip)
-		for gap = range gapsBetween(own, c[d], services) {
+		for gap = range gapsBetween(c[director], c[d], j.standby.servicesOn(vip)) {
 			if !gap.Intended {
 				return gap
 			}

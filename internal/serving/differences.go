@@ -10,8 +10,9 @@ import (
 )
 
 // difference returns how a service on another director differs from that on the reference, unless that is intended.
-func (c Cluster) difference(name, reference, other string) string {
-	if c[other] == nil || !c.isIntendedFor(name, reference, other) {
+func (j *judge) difference(name, reference, other string) string {
+	c := j.Cluster
+	if c[other] == nil || !j.isIntendedFor(name, reference, other) {
 		return ""
 	}
 
@@ -88,7 +89,8 @@ func haveSameSettings(a, b spec.VirtualServerSnapshot) bool {
 }
 
 // isIntendedFor reports whether the configuration puts a service of the reference, and its VIP, on another director too.
-func (c Cluster) isIntendedFor(name, reference, other string) bool {
+func (j *judge) isIntendedFor(name, reference, other string) bool {
+	c := j.Cluster
 	s := c[reference]
 	address := s.VirtualServers[name].Spec.Address
 
@@ -103,14 +105,12 @@ func (c Cluster) isIntendedFor(name, reference, other string) bool {
 	if !belongs(spec.KindVirtualServer, name) {
 		return false
 	}
-	if Manages(c[other], address) {
+	if j.manages(c[other], address) {
 		return true
 	}
 
-	for key, instance := range s.VRRPInstances {
-		if includes(instance.Spec, address) {
-			return belongs(spec.KindVRRPInstance, key)
-		}
+	if instances := j.indexOf(s).instancesWith(address); address.IsValid() && len(instances) > 0 {
+		return belongs(spec.KindVRRPInstance, instances[0])
 	}
 	for key, anycast := range s.AnycastAddresses {
 		if slices.Contains(anycast.Spec.Addresses, address) {

@@ -32,7 +32,7 @@ func TestDiscoveredServersMayDifferOnlyWhileTheySettle(t *testing.T) {
 			"d1": discovering(director(spec.InstanceActive, passing, passing), "/a", c.active),
 			"d2": discovering(director(spec.InstanceBackup, passing), c.file, c.backup),
 		}
-		got, gap := cluster.Redundant("web"), cluster.Gap("d2", netip.MustParseAddr("192.0.2.100"))
+		got, gap := cluster.Redundant("web"), cluster.NewJudge().Gap("d2", netip.MustParseAddr("192.0.2.100"))
 		if got.Reason != c.want || (gap.What == "") != (c.want == serving.OK) {
 			t.Errorf("%s: %+v with gap %q, want %s", name, got, gap.What, c.want)
 		}

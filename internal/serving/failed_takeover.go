@@ -2,18 +2,19 @@ package serving
 
 import (
 	"net/netip"
-	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// failedTakeoverOf returns the evidence for which a move of some VIPs to a director was undone, or "".
-func failedTakeoverOf(s *spec.Snapshot, vips []netip.Addr) (evidence string) {
-	for _, instance := range s.VRRPInstances {
+// failedTakeover returns the evidence for which a move of some VIPs to the director was undone, or "".
+func (x *Index) failedTakeover(vips []netip.Addr) (evidence string) {
+	for _, vip := range vips {
 		// Unrelated instances may have the same link-local address.
-		has := func(vip netip.Addr) bool { return !vip.IsLinkLocalUnicast() && includes(instance.Spec, vip) }
-		if instance.Status.FailedTakeover != "" && slices.ContainsFunc(vips, has) {
-			evidence = max(evidence, instance.Status.FailedTakeover)
+		if vip.IsLinkLocalUnicast() {
+			continue
+		}
+		for _, name := range x.instancesWith(vip) {
+			evidence = max(evidence, x.snapshot.VRRPInstances[name].Status.FailedTakeover)
 		}
 	}
 	return evidence

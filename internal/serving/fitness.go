@@ -28,7 +28,7 @@ func (c Cluster) Ready(director string, vip netip.Addr) spec.Answer {
 	own := shortfallOf(director, vips)
 
 	answer := c.current(director).And(own.prepared()).And(c.keepsWrites(director, vip))
-	if best, holders := c.strongest(spec.VirtualServer{Address: vip}); best.carries() {
+	if best, holders := c.judge(CanServe).strongest(spec.VirtualServer{Address: vip}); best.carries() {
 		for _, holder := range holders {
 			answer = answer.And(own.CanReplace(shortfallOf(holder, vips)))
 			answer = answer.And(c.keepsServices(director, holder, vips))
@@ -68,7 +68,7 @@ func (s Shortfall) prepared() spec.Answer {
 	if problem := SyncProblem(s.snapshot); problem != "" {
 		return no(SyncBlocked, problem)
 	}
-	if Unchecked(s.snapshot, s.vips) {
+	if Unchecked(s.snapshot, s.OnVIPs) {
 		return unknown(ChecksPending, "its first health checks have not finished")
 	}
 	return yes()

@@ -16,20 +16,14 @@ type judge struct {
 	isReport bool
 	canServe func(s *spec.Snapshot, name string) spec.Answer
 
-	// These are the caches of movingWith, standsBy and nameOn.
-	byVIP      map[vipKey][]string
+	// locator uses the indexes.
+	locator
+
+	// These are the caches of indexOf, standsBy and nameOn.
+	indexes    map[*spec.Snapshot]*Index
 	readiness  map[readinessKey]spec.Answer
 	byEndpoint map[*spec.Snapshot]map[string]string
 }
-
-// vipKey identifies the traffic that moves between directors as a whole.
-type vipKey struct {
-	address netip.Addr
-	mark    int64
-	family  spec.Family
-}
-
-func keyOf(v spec.VirtualServer) vipKey { return vipKey{v.Address, v.FirewallMark, v.Family} }
 
 type readinessKey struct {
 	vipKey
@@ -37,9 +31,23 @@ type readinessKey struct {
 }
 
 func (c Cluster) judge(canServe func(*spec.Snapshot, string) spec.Answer) *judge {
-	j := &judge{Cluster: c, readiness: map[readinessKey]spec.Answer{}, byEndpoint: map[*spec.Snapshot]map[string]string{}}
+	j := &judge{
+		Cluster:    c,
+		indexes:    map[*spec.Snapshot]*Index{},
+		readiness:  map[readinessKey]spec.Answer{},
+		byEndpoint: map[*spec.Snapshot]map[string]string{},
+	}
+	j.locator = func(s *spec.Snapshot, vip netip.Addr) position { return j.indexOf(s).positionOn(vip) }
 	j.canServe = func(s *spec.Snapshot, name string) spec.Answer { return canServe(s, j.nameOn(s, name)) }
 	return j
+}
+
+// indexOf returns that of a director, which may be nil.
+func (j *judge) indexOf(s *spec.Snapshot) *Index {
+	if j.indexes[s] == nil {
+		j.indexes[s] = IndexOf(s)
+	}
+	return j.indexes[s]
 }
 
 // servicesOn returns the services of all directors whose traffic moves with a VIP.
@@ -48,35 +56,10 @@ func (j *judge) servicesOn(vip netip.Addr) []string {
 }
 
 // movingWith returns the services that have the VIP or the firewall mark of v, or follow the VIP's instance.
-func (j *judge) movingWith(v spec.VirtualServer) []string {
-	if j.byVIP == nil {
-		j.byVIP = map[vipKey][]string{}
-		for _, s := range j.Cluster {
-			if s != nil {
-				j.index(s)
-			}
-		}
+func (j *judge) movingWith(v spec.VirtualServer) (names []string) {
+	for _, s := range j.Cluster {
+		names = append(names, j.indexOf(s).movingWith(keyOf(v))...)
 	}
-
-	return slices.Compact(slices.Sorted(slices.Values(j.byVIP[keyOf(v)])))
-}
-
-// index adds a director's services to byVIP.
-func (j *judge) index(s *spec.Snapshot) {
-	for name, service := range s.VirtualServers {
-		keys := []vipKey{keyOf(service.Spec)}
-		followed := s.VRRPInstances[service.Spec.Follow].Spec
-		for _, vip := range followed.VIPs() {
-			keys = append(keys, vipKey{address: vip})
-		}
-
-		// Clients use the previous VIP for as long as an edit is staged.
-		if previous, err := netip.ParseAddr(service.Status.StagedAddress); err == nil {
-			keys = append(keys, vipKey{address: previous})
-		}
-
-		for _, key := range keys {
-			j.byVIP[key] = append(j.byVIP[key], name)
-		}
-	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

@@ -45,7 +45,7 @@ func (j *judge) connected(director, name string) spec.Answer {
 		return yes()
 	}
 
-	c := positionFor(s, service.Spec)
+	c := j.positionFor(s, service.Spec)
 	if local := c.service(); local.Reason == CutOff {
 		return local.On(director)
 	}

@@ -39,10 +39,10 @@ func (j *judge) redundant(name string) spec.Answer {
 }
 
 // reference returns an existing service, and the director to compare the others with: one that has its traffic, if possible.
-func (c Cluster) reference(name string) (spec.VirtualServer, string) {
-	v, having := c.find(name)
-	_, strongest := c.strongest(v)
-	if local := c.withAddress(having, name); len(local) > 0 {
+func (j *judge) reference(name string) (spec.VirtualServer, string) {
+	v, having := j.find(name)
+	_, strongest := j.strongest(v)
+	if local := j.withAddress(having, name); len(local) > 0 {
 		having = local
 	}
 
@@ -67,7 +67,7 @@ func (j *judge) standsBy(director string, v spec.VirtualServer) spec.Answer {
 		return answer
 	}
 
-	own := positionFor(s, v)
+	own := j.positionFor(s, v)
 	best, holders := j.strongest(v)
 	if own.role == unmanaged && best.role != unmanaged {
 		return lacksVIP().On(director)

@@ -261,7 +261,7 @@ func (j *judge) report(name string) (verdict spec.ServiceVerdict, problems spec.
 		problems = append(problems, notRedundant(object, standby))
 	}
 
-	if active := j.SplitBrain(name); active != "" {
+	if active := j.splitBrain(name); active != "" {
 		problems = append(problems, splitBrain(object, active))
 	}
 	if w, found := j.MultiplePrimaries(name); found {

@@ -10,8 +10,8 @@ import (
 // served implements Cluster.Served.
 func (j *judge) served(name string) spec.Answer {
 	c := j.Cluster
-	v, having := c.find(name)
-	best, strongest := c.strongest(v)
+	v, having := j.find(name)
+	best, strongest := j.strongest(v)
 
 	// A firewall mark may match any VIP, so the roles show where its traffic arrives only if it follows an instance.
 	tiedToVIP := v.Address.IsValid() || v.Follow != ""
@@ -20,7 +20,7 @@ func (j *judge) served(name string) spec.Answer {
 		return j.servedBy(strongest, name)
 	}
 
-	carrying := slices.DeleteFunc(slices.Clone(having), func(d string) bool { return !Carries(c[d], name) })
+	carrying := slices.DeleteFunc(slices.Clone(having), func(d string) bool { return !j.carries(c[d], name) })
 	if len(carrying) > 0 {
 		return j.unanimous(carrying, name)
 	}
@@ -75,7 +75,7 @@ func (j *judge) servedBy(holders []string, name string) spec.Answer {
 // servedUnmanaged judges a service whose VIP the agents do not manage, by the directors whose hosts have it.
 func (j *judge) servedUnmanaged(v spec.VirtualServer, name string, having []string) spec.Answer {
 	// A director with another form of the service may manage that one's VIP. It does not hold it now.
-	managed := func(d string) bool { return Manages(j.Cluster[d], j.Cluster[d].VirtualServers[name].Spec.Address) }
+	managed := func(d string) bool { return j.manages(j.Cluster[d], j.Cluster[d].VirtualServers[name].Spec.Address) }
 	if local := slices.DeleteFunc(j.withAddress(having, name), managed); len(local) > 0 {
 		answer := j.unanimous(local, name)
 

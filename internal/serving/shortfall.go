@@ -3,7 +3,6 @@ package serving
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -20,9 +19,11 @@ type Shortfall struct {
 	// FailedTakeover is the evidence for which a move to the director was undone, or "".
 	FailedTakeover string
 
-	// snapshot and vips are what was judged.
+	// OnVIPs has all of the director's services that move with the VIPs, and Troubled is Index.IsTroubled for them.
+	OnVIPs   []string
+	Troubled bool
+
 	snapshot *spec.Snapshot
-	vips     []netip.Addr
 }
 
 // OwnService is the key of Shortfall.Services for the programs that listen on the VIPs.
@@ -39,11 +40,13 @@ func (c Cluster) Shortfalls() func(director string, vips []netip.Addr) Shortfall
 	}
 
 	return func(director string, vips []netip.Addr) Shortfall {
-		short := Shortfall{Services: map[string]spec.Answer{}, Outdated: outdated[director], snapshot: c[director], vips: vips}
-		short.FailedTakeover = failedTakeoverOf(c[director], vips)
+		short := Shortfall{Services: map[string]spec.Answer{}, Outdated: outdated[director], snapshot: c[director]}
+		own := j.indexOf(c[director])
+		short.FailedTakeover, short.OnVIPs, short.Troubled = own.failedTakeover(vips), own.ServicesOn(vips), own.IsTroubled(vips)
+
 		for _, other := range c.names() {
 			for _, vip := range vips {
-				if other != director && Manages(c[other], vip) {
+				if other != director && j.manages(c[other], vip) {
 					j.addShortfall(&short, director, other, vip, outdated[other] != "")
 				}
 			}
@@ -57,9 +60,9 @@ func (j *judge) addShortfall(short *Shortfall, director, other string, vip netip
 	own, theirs := j.Cluster[director], j.Cluster[other]
 
 	// Hooks run only on the holder, so counting their failures would make the result depend on who holds the VIP.
-	local := positionOn(own, vip).service()
+	local := j.locator(own, vip).service()
 	failsLocally := local.Verdict == spec.VerdictNo && local.Reason != spec.ReasonHookFails
-	if failsLocally && positionOn(theirs, vip).service().Verdict != spec.VerdictNo {
+	if failsLocally && j.locator(theirs, vip).service().Verdict != spec.VerdictNo {
 		short.Services[OwnService] = local
 	}
 
@@ -115,22 +118,15 @@ func missedDrain(here, there spec.VirtualServerSnapshot) (first string) {
 	return first
 }
 
-// Troubled returns a function that reports whether a director fails a service on a VIP that another director might serve.
-func Troubled(s *spec.Snapshot) func(vip netip.Addr) bool {
-	j := Cluster{"": s}.judge(CanServe)
-	fails := func(service string) bool {
-		switch can := CanServe(s, service); can.Reason {
-		case BelowQuorum:
-			return true
-		case NoServers, NoWeight:
-			// Removing and draining servers are explicit requests.
-			return false
-		default:
-			return can.Verdict == spec.VerdictNo
-		}
-	}
-
-	return func(vip netip.Addr) bool {
-		return positionOn(s, vip).service().Reason == NotForwarded || slices.ContainsFunc(j.servicesOn(vip), fails)
+// Fails reports whether a director fails a service that another director might serve.
+func Fails(s *spec.Snapshot, service string) bool {
+	switch can := CanServe(s, service); can.Reason {
+	case BelowQuorum:
+		return true
+	case NoServers, NoWeight:
+		// Removing and draining servers are explicit requests.
+		return false
+	default:
+		return can.Verdict == spec.VerdictNo
 	}
 }

@@ -76,7 +76,8 @@ func TestTroubledProvenAndUnchecked(t *testing.T) {
 		"starting":         {director: director(active, unchecked), unchecked: true},
 		"firewalled proxy": {director: proxy(active, "no "+spec.ReasonNotForwarded), troubled: true},
 	} {
-		got := [3]bool{serving.Troubled(c.director)(vip), serving.Proven(c.director, "web"), serving.Unchecked(c.director, []netip.Addr{vip})}
+		index, vips := serving.IndexOf(c.director), []netip.Addr{vip}
+		got := [3]bool{index.IsTroubled(vips), serving.Proven(c.director, "web"), serving.Unchecked(c.director, index.ServicesOn(vips))}
 		if want := [3]bool{c.troubled, c.proven, c.unchecked}; got != want {
 			t.Errorf("%s: %v, want %v", name, got, want)
 		}

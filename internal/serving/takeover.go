@@ -8,9 +8,9 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Lost returns a service on these VIPs that a takeover would stop or send to a fenced server, or "".
-func Lost(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
-	for _, name := range ServicesOn(holder, vips) {
+// Lost returns one of the holder's services that a takeover would stop or send to a fenced server, or "".
+func Lost(holder, candidate *spec.Snapshot, services []string) string {
+	for _, name := range services {
 		if _, fenced := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name]); fenced {
 			return name
 		}
@@ -22,14 +22,14 @@ func Lost(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 	return ""
 }
 
-// Rescued returns a service on these VIPs that a takeover would restore without losing another, or "". Services and
+// Rescued returns one of the holder's services that a takeover would restore without losing another, or "". Services and
 // servers that were removed or drained on the holder never count in the candidate's favor.
-func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
-	if Lost(holder, candidate, vips) != "" {
+func Rescued(holder, candidate *spec.Snapshot, services []string) string {
+	if Lost(holder, candidate, services) != "" {
 		return ""
 	}
 
-	for _, name := range ServicesOn(holder, vips) {
+	for _, name := range services {
 		current, _ := compareServers(holder.VirtualServers[name], candidate.VirtualServers[name])
 		if current && CanServe(holder, name).Verdict == spec.VerdictNo && CanServe(candidate, name).Verdict == spec.VerdictYes {
 			return name
@@ -40,8 +40,8 @@ func Rescued(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 }
 
 // Unsettled describes how the candidate's health checks may not have given it the holder's pool yet, or returns "".
-func Unsettled(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
-	for _, name := range ServicesOn(holder, vips) {
+func Unsettled(holder, candidate *spec.Snapshot, services []string) string {
+	for _, name := range services {
 		here, remote := candidate.VirtualServers[name], holder.VirtualServers[name]
 		if poolOf(here).absent > 0 {
 			return "the first health checks of virtual server " + name + " have not finished"
@@ -68,9 +68,9 @@ func Unsettled(holder, candidate *spec.Snapshot, vips []netip.Addr) string {
 	return ""
 }
 
-// Unchecked reports whether a real server on these VIPs is out of service until its first health check finishes.
-func Unchecked(s *spec.Snapshot, vips []netip.Addr) bool {
-	return slices.ContainsFunc(ServicesOn(s, vips), func(name string) bool { return poolOf(s.VirtualServers[name]).absent > 0 })
+// Unchecked reports whether a real server of some services is out of service until its first health check finishes.
+func Unchecked(s *spec.Snapshot, services []string) bool {
+	return slices.ContainsFunc(services, func(name string) bool { return poolOf(s.VirtualServers[name]).absent > 0 })
 }
 
 // Proven reports whether a real server of a service has passed its latest health check on a director.
@@ -131,11 +131,5 @@ func compareServers(holder, candidate spec.VirtualServerSnapshot) (current, fenc
 	return current, fenced
 }
 
-// ServicesOn returns the services of a director whose traffic moves with these VIPs.
-func ServicesOn(s *spec.Snapshot, vips []netip.Addr) (names []string) {
-	j := Cluster{"": s}.judge(CanServe)
-	for _, vip := range vips {
-		names = append(names, j.servicesOn(vip)...)
-	}
-	return names
-}
+// ServicesOn is Index.ServicesOn for a single question.
+func ServicesOn(s *spec.Snapshot, vips []netip.Addr) []string { return IndexOf(s).ServicesOn(vips) }

@@ -38,7 +38,8 @@ func TestTakeoverLosesOrRescuesAService(t *testing.T) {
 		if c.holderFails {
 			with(holder, func(s *service) { s.Status.NoRoute = "no route" })
 		}
-		got := st.Flags(map[string]bool{"lost": serving.Lost(holder, candidate, vips) != "", "rescued": serving.Rescued(holder, candidate, vips) != ""})
+		services := serving.ServicesOn(holder, vips)
+		got := st.Flags(map[string]bool{"lost": serving.Lost(holder, candidate, services) != "", "rescued": serving.Rescued(holder, candidate, services) != ""})
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
@@ -58,7 +59,7 @@ func TestGapIsWhatOnlyTheHolderHas(t *testing.T) {
 	} {
 		own := st.Snapshot(st.State(c.own...))
 		own.Partners = spec.Partners{"d1": "https://d1"}
-		gap := serving.Cluster{"d1": st.Snapshot(st.State(c.holder...), "vi"), "d2": own, "d3": st.Snapshot(st.State(st.Server(9)))}.Gap("d2", vip)
+		gap := serving.Cluster{"d1": st.Snapshot(st.State(c.holder...), "vi"), "d2": own, "d3": st.Snapshot(st.State(st.Server(9)))}.NewJudge().Gap("d2", vip)
 		if got := st.Flags(map[string]bool{"gap": gap.What != "", "intended": gap.Intended}); got != c.want {
 			t.Errorf("%s: %+v, want %q", name, gap, c.want)
 		}
@@ -133,7 +134,7 @@ func TestPoolIsUnsettledUntilTheChecksAgree(t *testing.T) {
 		"checked only while active":   {failing, state{Healthy: true, Weight: 1, CheckPhase: spec.CheckPaused, Reason: spec.NotCheckedHere}, plain, false},
 	} {
 		holder := with(director(spec.InstanceActive, c.holder), func(s *service) { s.Spec = st.Service(`"health_check":{` + c.check + `}`) })
-		if got := serving.Unsettled(holder, director(spec.InstanceBackup, c.candidate), []netip.Addr{vip}); (got != "") != c.want {
+		if got := serving.Unsettled(holder, director(spec.InstanceBackup, c.candidate), []string{"web"}); (got != "") != c.want {
 			t.Errorf("%s: %q, want %t", name, got, c.want)
 		}
 	}

@@ -69,23 +69,27 @@ func Holds(s *spec.Snapshot, vip netip.Addr) bool {
 func HoldsAny(s *spec.Snapshot) bool { return positionOn(s, netip.Addr{}).carries() }
 
 // Manages reports whether a VRRP instance or an anycast address of a director includes a VIP.
-func Manages(s *spec.Snapshot, vip netip.Addr) bool {
+func Manages(s *spec.Snapshot, vip netip.Addr) bool { return locator(positionOn).manages(s, vip) }
+
+// Carries reports whether a service's traffic goes through a director. A firewall mark may match any VIP.
+func Carries(s *spec.Snapshot, name string) bool { return locator(positionOn).carries(s, name) }
+
+// locator is positionOn, or a faster equivalent for many questions.
+type locator func(s *spec.Snapshot, vip netip.Addr) position
+
+func (positionOn locator) manages(s *spec.Snapshot, vip netip.Addr) bool {
 	return vip.IsValid() && positionOn(s, vip).role != unmanaged
 }
 
-// Carries reports whether a service's traffic goes through a director. A firewall mark may match any VIP.
-func Carries(s *spec.Snapshot, name string) bool {
-	if s == nil {
-		return false
-	}
-	service, ok := s.VirtualServers[name]
-	return ok && positionFor(s, service.Spec).carries()
+func (positionOn locator) carries(s *spec.Snapshot, name string) bool {
+	service, exists := s.Service(name)
+	return exists && positionOn.positionFor(s, service.Spec).carries()
 }
 
 // positionFor returns a director's position for the traffic of a service. The instance that the service follows counts only if
 // the director does not manage the service's own VIP.
-func positionFor(s *spec.Snapshot, v spec.VirtualServer) position {
-	if s != nil && v.Follow != "" && !Manages(s, v.Address) {
+func (positionOn locator) positionFor(s *spec.Snapshot, v spec.VirtualServer) position {
+	if s != nil && v.Follow != "" && !positionOn.manages(s, v.Address) {
 		if instance, ok := s.VRRPInstances[v.Follow]; ok {
 			return instancePosition(v.Follow, instance.Status)
 		}
@@ -94,22 +98,26 @@ func positionFor(s *spec.Snapshot, v spec.VirtualServer) position {
 }
 
 // positionOn returns a director's position for a VIP. The zero address matches any VIP.
-func positionOn(s *spec.Snapshot, vip netip.Addr) (c position) {
+func positionOn(s *spec.Snapshot, vip netip.Addr) position {
 	if s == nil {
-		return c
+		return position{}
 	}
 
+	var c position
 	for name, instance := range s.VRRPInstances {
 		if !vip.IsValid() || includes(instance.Spec, vip) {
 			c = c.or(instancePosition(name, instance.Status))
 		}
 	}
+	return c.or(anycastPositionOn(s, vip))
+}
+
+func anycastPositionOn(s *spec.Snapshot, vip netip.Addr) (c position) {
 	for name, anycast := range s.AnycastAddresses {
 		if !vip.IsValid() || slices.Contains(anycast.Spec.Addresses, vip) {
 			c = c.or(anycastPosition(name, anycast.Status))
 		}
 	}
-
 	return c
 }
 

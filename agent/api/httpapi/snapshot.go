@@ -71,7 +71,7 @@ func registerSnapshot(h huma.API, a *api) {
 		}
 
 		known := entityTags(in.IfNoneMatch)
-		if wait == 0 || !known.hasWeak(s.ETag) {
+		if wait == 0 || !known.hasWeak(s.ETag()) {
 			return snapshotResponse(ctx, s, known), nil
 		}
 
@@ -110,7 +110,7 @@ func (a *api) awaitChange(ctx context.Context, tags entityTags, wait time.Durati
 	for {
 		published := a.nextEvent()
 		s := a.snapshots.Current(ctx, fresh)
-		if !tags.hasWeak(s.ETag) {
+		if !tags.hasWeak(s.ETag()) {
 			return s
 		}
 
@@ -134,12 +134,12 @@ func (a *api) nextEvent() <-chan struct{} {
 
 // snapshotResponse returns a snapshot as the caller may see it, or 304.
 func snapshotResponse(ctx context.Context, s snapshot.Entry, tags entityTags) *snapshotOutput {
-	out := &snapshotOutput{Status: http.StatusNotModified, ETag: s.ETag, EventRevision: strconv.FormatUint(s.Events, 10)}
+	out := &snapshotOutput{Status: http.StatusNotModified, ETag: s.ETag(), EventRevision: strconv.FormatUint(s.Events, 10)}
 	if limit := callerOf(ctx).limit; limit != nil {
 		out.TokenLimit = limit.String()
 	}
 
-	if !tags.hasWeak(s.ETag) {
+	if !tags.hasWeak(s.ETag()) {
 		out.Status = http.StatusOK
 		out.Body = new(*s.Body)
 		out.Body.Unmanaged = spec.UnmanagedFor(callerOf(ctx).name, s.Body.Unmanaged)

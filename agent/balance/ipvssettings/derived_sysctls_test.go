@@ -14,7 +14,9 @@ import (
 
 // serve gives the director one virtual server, and runs a pass.
 func (b *bench) serve(options string) {
-	b.Survey = func() recommended.Survey { return recommended.SurveyOf(st.State(st.Web(options))) }
+	b.Survey = func() recommended.Survey {
+		return recommended.DerivationOf(st.State(st.Web(options)), recommended.Facts{}).Survey
+	}
 	if !b.known {
 		b.Set(nil)
 	}

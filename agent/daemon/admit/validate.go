@@ -43,7 +43,7 @@ func (a *Admitter) DryRunWarnings(object any) spec.Warnings {
 	switch v := object.(type) {
 	case spec.VirtualServer:
 		all := a.Host.Keepalived.Unchecked()
-		if v.Clients != nil && a.Host.Connections != nil {
+		if v.Clients != nil {
 			all = append(all, cutOffWarnings(a.Running(), v, a.Host.Connections())...)
 		}
 		if v.NeedsFTPHelper(nil) && a.Host.LacksFTPHelper() {

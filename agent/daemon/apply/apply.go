@@ -42,10 +42,11 @@ type Applier struct {
 
 	released releasedVIPs
 
-	// passing is held while the components get a state. It guards the next three fields. following is the last result of
+	// passing is held while the components get a state. It guards the next four fields. following is the last result of
 	// System.Followers.
 	passing   longlock.Mutex
 	following ipvssettings.Followers
+	deriver   recommended.Deriver
 	draining  drainChecks
 	sysctls   sysctlNeeds
 
@@ -58,25 +59,25 @@ type Applier struct {
 // New returns an Applier. The components get nothing before Start.
 func New(s *system.System) *Applier {
 	a := &Applier{sys: s, wake: make(chan struct{}, 1), factsInDoubt: make(chan struct{}, 1), draining: drainChecks{}}
-	a.backlog.open.state = s.Store.Desired()
+	a.backlog.open = step{state: s.Store.Desired(), sinceLast: dirty{all: true}}
 
 	// The components that know the facts do not exist yet.
-	a.publish(derive(staging.Effective(a.backlog.open.state), recommended.Facts{}))
+	a.publish(recommended.DerivationOf(staging.Effective(a.backlog.open.state), recommended.Facts{}))
 	return a
 }
 
 // runningState has what connection sync looks up in it, which is computed on first use.
 type runningState struct {
-	derivedState
+	recommended.Derivation
 	servers       func() connsync.Servers
 	onlyBalancing func() map[string]bool
 }
 
-func (a *Applier) publish(d derivedState) {
+func (a *Applier) publish(d recommended.Derivation) {
 	a.running.Store(&runningState{
-		derivedState:  d,
+		Derivation:    d,
 		servers:       sync.OnceValue(func() connsync.Servers { return connsync.ServersOf(connsync.SyncedPart(d.Desired)) }),
-		onlyBalancing: sync.OnceValue(func() map[string]bool { return connsync.OnlyBalancing(d.Desired, d.facts) }),
+		onlyBalancing: sync.OnceValue(func() map[string]bool { return connsync.OnlyBalancing(d.Desired, d.Facts) }),
 	})
 }
 
@@ -109,7 +110,7 @@ func (a *Applier) Withhold(servers []string) {
 	defer a.mu.Unlock()
 	if !slices.Equal(a.withheld, servers) {
 		a.withheld = servers
-		a.backlog.open.add(dirty{all: true})
+		a.backlog.open.mark(dirty{all: true})
 		goroutine.Wake(a.wake)
 	}
 }

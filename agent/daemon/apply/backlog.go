@@ -10,6 +10,13 @@ import (
 type step struct {
 	state spec.Desired
 	dirty
+	// sinceLast is how the state differs from that of the previous step. A step may leave some of that dirty for a later one.
+	sinceLast dirty
+}
+
+func (s *step) mark(changed dirty) {
+	s.add(changed)
+	s.sinceLast.add(changed)
 }
 
 // backlog has the commits that the components have not got yet. It keeps the dirty objects together with their state:
@@ -29,14 +36,14 @@ func (b *backlog) add(after spec.Desired, changes []spec.Change) (pending bool) 
 	changed := dirtyOf(changes)
 	if !isRename(b.open.state, after, changes) {
 		b.open.state = after
-		b.open.add(changed)
+		b.open.mark(changed)
 		return !changed.isEmpty()
 	}
 
 	if !b.open.isEmpty() {
 		b.sealed = append(b.sealed, b.open)
 	}
-	b.sealed = append(b.sealed, step{after, changed})
+	b.sealed = append(b.sealed, step{after, changed, dirty{all: true}})
 	b.open = step{state: after}
 	return true
 }
@@ -56,5 +63,11 @@ func isRename(before, after spec.Desired, changes []spec.Change) bool {
 // take removes and returns the sealed steps, and the step that follows them for a request with these objects.
 func (b *backlog) take(own dirty) (sealed []step, last step) {
 	sealed, b.sealed = b.sealed, nil
-	return sealed, step{b.open.state, b.open.take(own)}
+	last = step{state: b.open.state, dirty: b.open.take(own)}
+
+	// The components do not get an empty step.
+	if !last.isEmpty() {
+		last.sinceLast, b.open.sinceLast = b.open.sinceLast, dirty{}
+	}
+	return sealed, last
 }

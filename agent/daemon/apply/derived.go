@@ -2,10 +2,9 @@ package apply
 
 import (
 	"context"
-	"maps"
 	"reflect"
-	"slices"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/internal/goroutine"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/recommended"
@@ -14,20 +13,24 @@ import (
 
 // This file keeps the derived values current. They can change although their own object does not.
 
-// derivedState is a state with its derived values, and the facts from which they follow.
-type derivedState struct {
-	spec.Desired
-	values recommended.Values
-	facts  recommended.Facts
-}
+// derive returns the running form of a state, and the objects that stay and get other derived values. The caller holds passing.
+func (a *Applier) derive(s step, withheld []string) (recommended.Derivation, dirty) {
+	before := a.running.Load()
+	staged := without(staging.Effective(s.state), withheld)
 
-func derive(stored spec.Desired, facts recommended.Facts) derivedState {
-	running, values := recommended.Derive(stored, facts)
-	return derivedState{running, values, facts}
+	// A stage replaces objects that no commit names, and so does its end.
+	changes := recommended.Changes{Services: s.sinceLast.services.list(), Instances: len(s.sinceLast.instances) > 0 || s.sinceLast.facts}
+	changes.Other = s.all || s.sinceLast.all || len(staged.Stages)+len(before.Stages) > 0
+
+	after, rederived := a.deriver.Update(staged, a.sys.Facts(staged), changes)
+	return after, differences(before.Derivation, after, rederived)
 }
 
 // Derived returns the derived values of the running state.
-func (a *Applier) Derived() recommended.Values { return a.running.Load().values }
+func (a *Applier) Derived() recommended.Values { return a.running.Load().Values }
+
+// Survey returns what the running virtual servers need from the sysctls.
+func (a *Applier) Survey() recommended.Survey { return a.running.Load().Survey }
 
 // ReviewFacts signals that the facts about the director may have changed. It does not block.
 func (a *Applier) ReviewFacts() { goroutine.Wake(a.factsInDoubt) }
@@ -36,30 +39,40 @@ func (a *Applier) followFacts(ctx context.Context) {
 	a.followConntrack()
 
 	running := a.running.Load()
-	if hasRecommended(running.Desired) && !reflect.DeepEqual(running.facts, a.sys.Facts(running.Desired)) {
+	if hasRecommended(running.Desired) && !reflect.DeepEqual(running.Facts, a.sys.Facts(running.Desired)) {
 		_ = a.apply(ctx, dirty{facts: true}, false) // the components log their failures and retry
 	}
 }
 
 func hasRecommended(d spec.Desired) bool {
-	return slices.ContainsFunc(slices.Collect(maps.Values(d.VRRPInstances)), func(v spec.VRRPInstance) bool { return v.Recommended }) ||
-		slices.ContainsFunc(slices.Collect(maps.Values(d.VirtualServers)), func(v spec.VirtualServer) bool { return v.Recommended })
+	for _, v := range d.VRRPInstances {
+		if v.Recommended {
+			return true
+		}
+	}
+	for _, v := range d.VirtualServers {
+		if v.Recommended {
+			return true
+		}
+	}
+	return false
 }
 
-// rederived returns the objects that stay, and whose derived values differ between two states.
-func rederived(before, after derivedState) dirty {
+func differences(before, after recommended.Derivation, candidates recommended.Rederived) dirty {
 	changed := dirty{instances: names{}, services: names{}}
 
-	for name := range after.VRRPInstances {
-		if _, existed := before.VRRPInstances[name]; existed && !reflect.DeepEqual(before.values.Instances[name], after.values.Instances[name]) {
+	for _, name := range candidates.Instances {
+		if _, existed := before.VRRPInstances[name]; existed && !reflect.DeepEqual(before.Values.Instances[name], after.Values.Instances[name]) {
 			changed.instances[name] = true
 		}
 	}
 
 	// on_failure also depends on the sysctls, and follow on the instances and the host. Any other value changes only with its
 	// virtual server, or when everything is dirty.
-	for name, v := range after.VirtualServers {
-		if was, existed := before.VirtualServers[name]; existed && (was.OnFailure != v.OnFailure || was.Follow != v.Follow) {
+	for _, name := range candidates.Services {
+		was, existed := before.VirtualServers[name]
+		is, exists := after.VirtualServers[name]
+		if existed && exists && (was.OnFailure != is.OnFailure || was.Follow != is.Follow) {
 			changed.services[name] = true
 		}
 	}
@@ -75,8 +88,7 @@ type sysctlNeeds struct {
 
 // update takes in some virtual servers or, without names, all. It reports whether the sysctls have to change.
 func (n *sysctlNeeds) update(s *system.System, d spec.Desired, changed []string) (differs bool) {
-	routes := s.Routes(d)
-	survey := recommended.SurveyOf(d)
+	survey := s.Survey()
 	differs = survey != n.survey
 
 	known := n.interfaces
@@ -87,7 +99,7 @@ func (n *sysctlNeeds) update(s *system.System, d spec.Desired, changed []string)
 	}
 	n.survey = survey
 
-	for _, sysctl := range recommended.InterfaceSysctls(d, routes, s.Settings.HasForceForwarding()) {
+	for _, sysctl := range recommended.InterfaceSysctls(d, s.Host, s.Settings.HasForceForwarding()) {
 		differs = differs || !known[sysctl.Name]
 		n.interfaces[sysctl.Name] = true
 	}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/lvs-director/terraform-provider-lvs/agent/change/staging"
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/system"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -58,9 +57,7 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 		return done, nil
 	}
 
-	staged := without(staging.Effective(s.state), withheld)
-	derived := derive(staged, a.sys.Facts(staged))
-	changed := rederived(a.running.Load().derivedState, derived)
+	derived, changed := a.derive(s, withheld)
 	if s.stageEnded {
 		// An instance has to keep the previous VIP until the service has moved. The full pass that follows updates it.
 		changed.instances = nil
@@ -85,7 +82,7 @@ func (a *Applier) give(s step, withheld []string) (done passed, err error) {
 		err = a.setServices(d, done.services.list()...)
 	}
 	if instances := done.instances.list(); len(instances) > 0 {
-		a.setSyncedServices(d)
+		a.setSyncedServices(func() { a.sys.Learner.SetInstances(d) })
 		a.sys.Checker.SetInstances(d)
 		done.followers = a.sys.Balancer.SetInstances(d, instances...)
 		a.noteFollowers()
@@ -130,7 +127,7 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 		}
 		s.Learner.Set(sync)
 	}
-	a.setSyncedServices(d, changed...)
+	a.setSyncedServices(func() { s.Learner.SetServices(d, changed...) })
 
 	s.Checker.Set(a.draining.addTo(d), changed...)
 	s.Balancer.SetDesired(d, changed...)
@@ -139,15 +136,15 @@ func (a *Applier) setServices(d spec.Desired, changed ...string) error {
 	return err
 }
 
-// setSyncedServices passes on what decides about derived connection sync.
-func (a *Applier) setSyncedServices(d spec.Desired, changed ...string) {
+// setSyncedServices calls set to pass on what decides about derived connection sync, and then starts or stops its daemons.
+func (a *Applier) setSyncedServices(set func()) {
 	s := a.sys
 	if !s.Host.Forwards {
 		return
 	}
 
 	needed := s.Learner.NeedsDaemons()
-	s.Learner.SetServices(d, changed...)
+	set()
 
 	switch needs := s.Learner.NeedsDaemons(); {
 	case needed && !needs:

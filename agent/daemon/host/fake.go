@@ -19,6 +19,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
@@ -72,6 +73,13 @@ func Memory(c config.Config, s *store.Store) (*Host, error) {
 		Clients:             func([]netip.AddrPort) (map[netip.AddrPort][]netip.AddrPort, error) { return nil, nil },
 		Served:              func(map[netip.Addr]bool) ([]netip.Addr, error) { return nil, nil },
 		Trace:               traceNothing,
+
+		CloseSockets:   func([]netip.AddrPort) (int, error) { return 0, nil },
+		RouteObstacles: func([]spec.VirtualRoute, []netip.Prefix) []spec.RouteError { return nil },
+		HasActivePeer:  func(context.Context, spec.VRRPInstance) bool { return false },
+		Connections:    func() iter.Seq[conntable.Entry] { return func(func(conntable.Entry) bool) {} },
+		WatchFirewall:  func(func()) *flows.Watch { return &flows.Watch{Rules: func() *firewall.Host { return nil }} },
+		ExpireFirewall: func() {},
 	}, err
 }
 
@@ -171,7 +179,7 @@ func Simulated(c config.Config, s *store.Store, sim Simulation) (*Host, error) {
 	h.Sync = sim.Sync()
 	h.Sources = sim.Sources()
 	h.SimulateFilters = sim.SetClientFilters
-	h.simulatedFirewall = sim.Firewall()
+	h.WatchFirewall = func(func()) *flows.Watch { return sim.Firewall() }
 	h.Facts = func() (f spec.Facts, err error) {
 		f.Interfaces, err = sim.Interfaces()
 		return f, err

@@ -5,7 +5,6 @@ package host
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"log/slog"
 	"net"
@@ -23,7 +22,6 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/keepalived/migration"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/detour"
-	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
@@ -37,7 +35,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
-// Host is what the components run on. Fields must not be nil unless documented otherwise.
+// Host is what the components run on. Only the fields of Optional may be nil.
 type Host struct {
 	Network
 	Adverts  vrrp.Network
@@ -53,12 +51,12 @@ type Host struct {
 
 	// Forwards is false if no packet passes through the host, and Netfilter if it has no nftables and no firewall.
 	Forwards, Netfilter bool
-	// firewallRoutes is set with Netfilter.
-	firewallRoutes flows.RouteReader
-	// simulatedFirewall is nil outside a simulation.
-	simulatedFirewall *flows.Watch
 	// Balances is false if the IPVS table has no effect on packets.
 	Balances bool
+	// WatchFirewall returns a watch of the host's firewall. It calls changed when a query has found other rules.
+	WatchFirewall func(changed func()) *flows.Watch
+	// ExpireFirewall makes the next query read the rules, however much that costs.
+	ExpireFirewall func()
 
 	// CheckCommand, CheckProcess, CheckFile and CheckUnits report why a kind of check script or hook cannot work here.
 	CheckCommand func(sandbox.Command) spec.FieldErrors
@@ -91,43 +89,40 @@ type Host struct {
 	Served  func(local map[netip.Addr]bool) ([]netip.Addr, error)
 	Trace   func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
 
-	// The following are passed to components, which treat nil as absent.
+	// CloseSockets is sockdiag.Close, and RouteObstacles is the method of link.Kernel.
+	CloseSockets   func(local []netip.AddrPort) (closed int, _ error)
+	RouteObstacles func(routes []spec.VirtualRoute, vips []netip.Prefix) []spec.RouteError
+	// HasActivePeer is that of package onlink.
+	HasActivePeer func(context.Context, spec.VRRPInstance) bool
+
+	Facts       func() (spec.Facts, error)
+	Connections func() iter.Seq[conntable.Entry]
+	// NewSpeaker returns a BGP speaker, which calls changed when a session changes.
+	NewSpeaker func(changed func()) bgp.Speaker
+
+	Optional
+}
+
+// Optional has what only some hosts offer. These are passed to components, which do not run without them, or omit that part of their job.
+type Optional struct {
 	Neighbors     neighbor.Network
 	ARPBudget     *neighbor.Budget
 	Timestamps    *vrrp.Timestamps
 	WakeupLatency *vrrp.WakeupLatency
-	// LastTick is that of check.Config. Simulated hosts have none, because they share a process and would all have one phase.
-	LastTick     func(time.Time, time.Duration) time.Time
-	Files        *probe.Files
-	Units        *probe.Units
-	Facts        func() (spec.Facts, error)
-	Connections  func() iter.Seq[conntable.Entry]
-	CloseSockets func(local []netip.AddrPort) (closed int, _ error)
-
-	// RouteObstacles is the method of link.Kernel, and nil on other hosts.
-	RouteObstacles func(routes []spec.VirtualRoute, vips []netip.Prefix) []spec.RouteError
-
-	// HasActivePeer is that of package onlink. It is nil if Neighbors is.
-	HasActivePeer func(context.Context, spec.VRRPInstance) bool
-
-	// Detours is nil if the host cannot drain the connections of a VIP.
+	Files         *probe.Files
+	Units         *probe.Units
+	// LastTick is housekeeping.Floor. Simulated hosts have none, because they share a process and would all have one phase.
+	LastTick func(time.Time, time.Duration) time.Time
+	// Detours drains the connections of a VIP.
 	Detours detour.Network
-
-	// VIPs sends the derived probes of real servers. It is nil on a host without packet sockets.
-	VIPs ServerProber
-
-	// Visit is the method of vipprobe.Prober, and nil on a host without packet sockets.
+	// VIPs sends the derived probes of real servers, and Visit is the method of vipprobe.Prober. Both need packet sockets.
+	VIPs  ServerProber
 	Visit func(context.Context, vipprobe.Visit) spec.Handshakes
 
-	// SimulateFilters is for ruleset.Config, and is nil outside a simulation.
+	// A simulation replaces the client filters of ruleset.Config, and the sockets of the API.
 	SimulateFilters func(restricted []spec.VirtualServer, witnesses []netip.Addr)
-
-	// NewSpeaker returns a BGP speaker, which calls changed when a session changes.
-	NewSpeaker func(changed func()) bgp.Speaker
-
-	// Listen and Dial replace the real sockets unless they are nil.
-	Listen func(address string) (net.Listener, error)
-	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
+	Listen          func(address string) (net.Listener, error)
+	Dial            func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // ServerProber has the methods of vipprobe.Prober that reach a real server on the clients' path.
@@ -201,20 +196,4 @@ func LinkLedgers(s *store.Store) link.Ledgers {
 		Links:     store.LedgerOf[spec.VirtualLink](s, "interfaces"),
 		Settings:  store.LedgerOf[link.Setting](s, "interface_settings"),
 	}
-}
-
-// WatchFirewall returns a watch of the host's firewall. It calls changed when a query has found other rules.
-func (h *Host) WatchFirewall(changed func(), log *slog.Logger) *flows.Watch {
-	if h.simulatedFirewall != nil {
-		return h.simulatedFirewall
-	}
-	if !h.Netfilter {
-		return &flows.Watch{Rules: func() *firewall.Host { return nil }}
-	}
-	cache := &firewall.Cache{Run: sandbox.SystemOutput, Changed: changed, Log: log}
-	return &flows.Watch{Rules: cache.Rules, Host: func() (flows.Director, error) {
-		interfaces, err := h.Interfaces()
-		routes, errRoutes := h.firewallRoutes.Read()
-		return flows.Director{Interfaces: interfaces, Routes: routes}, errors.Join(err, errRoutes)
-	}}
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/connreset"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/detour"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/ipvs"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/link"
@@ -28,6 +29,7 @@ import (
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/rtwatch"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/sockdiag"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/vipprobe"
+	"github.com/lvs-director/terraform-provider-lvs/agent/sandbox"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/config"
 	"github.com/lvs-director/terraform-provider-lvs/agent/state/store"
 	"github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping"
@@ -71,6 +73,7 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 	latency := &vrrp.WakeupLatency{}
 	routes := &link.ServerRoutes{}
 	interfaces := link.NewInterfaceCache()
+	rules := &firewall.Cache{Run: sandbox.SystemOutput, Log: log}
 	firewallRoutes := flows.NewRouteReader()
 	vips := &vipprobe.Prober{}
 	neighbors := neighbor.NewKernel(links)
@@ -88,18 +91,21 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Balances:  !balancing.inMemory,
 		Netfilter: true,
 
-		firewallRoutes: firewallRoutes,
+		ExpireFirewall: rules.Expire,
+		WatchFirewall: func(changed func()) *flows.Watch {
+			rules.Changed = changed
+			return &flows.Watch{Rules: rules.Rules, Host: func() (flows.Director, error) {
+				all, err := interfaces.Get()
+				routes, errRoutes := firewallRoutes.Read()
+				return flows.Director{Interfaces: all, Routes: routes}, errors.Join(err, errRoutes)
+			}}
+		},
 
-		Adverts:       vrrp.RawNetwork{},
-		Timestamps:    timestamps,
-		WakeupLatency: latency,
-		Links:         links,
+		Adverts: vrrp.RawNetwork{},
+		Links:   links,
 
-		Visit: vips.Visit,
 		Trace: vips.Trace,
 
-		Neighbors:           neighbors,
-		ARPBudget:           neighbors.Budget,
 		HasActivePeer:       onlink.HasActivePeer,
 		RouteObstacles:      links.RouteObstacles,
 		DefaultRoutes:       neighbors.DefaultRoutes,
@@ -117,17 +123,12 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		CloseSockets: sockdiag.Close,
 		Clients:      sockdiag.Clients,
 		Served:       sockdiag.Served,
-		Detours:      detours,
 
 		Prober: probe.Network{
 			Sandbox: programs, VIPs: vips, Retries: &probe.Retries{}, Files: files, Units: units, Listeners: sockdiag.Listeners,
 		},
-		VIPs:     vips,
 		Starter:  connector,
 		Jitter:   rand.Float64,
-		LastTick: housekeeping.Floor,
-		Files:    files,
-		Units:    units,
 		Notifier: notifier,
 		Sources:  discovery.HostSources(files.Read),
 
@@ -137,6 +138,11 @@ func Kernel(c config.Config, s *store.Store, log *slog.Logger) (*Host, error) {
 		Keepalived:       migration.NewGuard(),
 		CheckUnits:       units.Check,
 		IntervalWarnings: latency.IntervalWarnings,
+
+		Optional: Optional{
+			Neighbors: neighbors, ARPBudget: neighbors.Budget, Detours: detours, VIPs: vips, Visit: vips.Visit,
+			Timestamps: timestamps, WakeupLatency: latency, Files: files, Units: units, LastTick: housekeeping.Floor,
+		},
 
 		NewSpeaker: func(changed func()) bgp.Speaker { return bgp.NewServer(log, changed) },
 		Reload:     func(c config.Config) { files.Allow(c.TrackedFiles) },

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"context"
 	"slices"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall/flows"
@@ -31,6 +32,19 @@ func (r *Reporter) ServesNoClient(own *spec.Snapshot, instance string) bool {
 			return r.dropsAll(d, flows.LocalServicesOn(d, member, port))
 		},
 		func(member string) bool { return r.dropsAll(d, flows.EveryLocalService(d, member)) })
+}
+
+// MayMoveVIP implements readiness.Yielder.Matters.
+func (r *Reporter) MayMoveVIP(ctx context.Context, service string) bool {
+	stored := r.Store.Desired()
+	if stored.Tracked(service) {
+		return true
+	}
+
+	alone := spec.Desired{VirtualServers: stored.VirtualServers, RealServers: stored.RealServers, Drains: stored.Drains}.Of(service)
+	own := spec.NewSnapshot(alone, r.StatusOf(ctx, spec.KindVirtualServer, service))
+	_, exists := own.Service(service)
+	return exists && serving.Fails(&own, service)
 }
 
 // dropsAll reports whether there are services, and the firewall drops each of them.

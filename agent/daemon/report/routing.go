@@ -22,7 +22,7 @@ func (r *Reporter) RoutingWarnings(instance string) spec.Warnings {
 		return r.Engine.RoutingFailures(instance)
 	}
 
-	if len(v.VirtualRoutes) == 0 || r.Host.RouteObstacles == nil {
+	if len(v.VirtualRoutes) == 0 {
 		return nil
 	}
 

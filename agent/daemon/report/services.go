@@ -23,8 +23,8 @@ type serviceView struct {
 	states         func() map[string]spec.InstanceState
 	firewall       func() (flows.Director, bool)
 	forwardingFrom func(server netip.Addr) system.Forwarding
-	// present caches whether a VIP is on this host, or managed by the agent.
-	present map[netip.Addr]bool
+	// vips caches addressState.
+	vips map[netip.Addr]addressState
 }
 
 func (r *Reporter) newServiceView(host spec.Status) *serviceView {
@@ -35,7 +35,7 @@ func (r *Reporter) newServiceView(host spec.Status) *serviceView {
 		host:     host,
 		starting: r.Verifier.StartupWarnings(time.Now()),
 		states:   sync.OnceValue(r.Engine.States),
-		present:  map[netip.Addr]bool{},
+		vips:     map[netip.Addr]addressState{},
 	}
 	v.forwardingFrom = r.ForwardingFrom(v.running)
 	v.firewall = sync.OnceValues(func() (flows.Director, bool) { return r.FirewallNeeds(v.running) })
@@ -62,8 +62,8 @@ func (v *serviceView) complete(name string, s spec.VirtualServerStatus) spec.Vir
 
 	s.Derived = v.Derived().Services[name]
 	s.Path = v.pathOf(name)
-	s.AddressMissing = !v.isPresent(s.Identity.Address)
-	s.AddressReleased = v.ReleasedLately(s.Identity.Address) && !v.Host.Keepalived.MayRun()
+	vip := v.addressState(s.Identity.Address)
+	s.AddressMissing, s.AddressReleased = !vip.isPresent, vip.isReleased
 	return s
 }
 
@@ -119,14 +119,20 @@ func (v *serviceView) addFacts(name string, s *spec.VirtualServerStatus) {
 	}
 }
 
-// isPresent reports whether the agent manages a VIP, or something else has put it on this host.
-func (v *serviceView) isPresent(vip netip.Addr) bool {
-	present, known := v.present[vip]
+// addressState is what all services on a VIP share.
+type addressState struct {
+	// isPresent means that the agent manages the VIP, or that something else has put it on this host.
+	isPresent, isReleased bool
+}
+
+func (v *serviceView) addressState(vip netip.Addr) addressState {
+	state, known := v.vips[vip]
 	if !known {
-		present = !vip.IsValid() || v.running.SourceOf(vip) != nil || v.Host.IsLocal(vip)
-		v.present[vip] = present
+		state.isPresent = !vip.IsValid() || v.running.SourceOf(vip) != nil || v.Host.IsLocal(vip)
+		state.isReleased = v.ReleasedLately(vip) && !v.Host.Keepalived.MayRun()
+		v.vips[vip] = state
 	}
-	return present
+	return state
 }
 
 // bypassed reports whether a backup's kernel ignores its IPVS table: backup_only is set, and only backups run the backup sync daemon.

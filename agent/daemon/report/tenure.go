@@ -48,11 +48,18 @@ func (r *Reporter) serves(s spec.VRRPInstanceState, services []string) (serves, 
 	witnessed = s.Path.Verdict == spec.VerdictYes
 	serves = witnessed || len(services) == 0
 	for _, name := range services {
-		up, _ := r.Balancer.Service(name)
-		path := r.Witness.Path(spec.KindVirtualServer.Named(name))
-		if up && path.Verdict != spec.VerdictNo {
-			serves = true
-			witnessed = witnessed || path.Verdict == spec.VerdictYes
+		if witnessed {
+			break
+		}
+
+		// The balancer's answer costs more than the witness's, so it is requested only if it can add something.
+		path := r.Witness.Path(spec.KindVirtualServer.Named(name)).Verdict
+		addsNothing := serves && path != spec.VerdictYes
+		if path == spec.VerdictNo || addsNothing {
+			continue
+		}
+		if up, _ := r.Balancer.Service(name); up {
+			serves, witnessed = true, path == spec.VerdictYes
 		}
 	}
 

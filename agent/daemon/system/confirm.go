@@ -45,7 +45,7 @@ func (o Observed) Traffic() (flows []confirm.Flow, busy []netip.AddrPort) {
 	flows, busy = localTraffic(sockets)
 
 	d := o.Running()
-	if len(d.VirtualServers) == 0 || o.Host.Connections == nil {
+	if len(d.VirtualServers) == 0 {
 		return flows, busy
 	}
 

@@ -79,10 +79,6 @@ func instancesTracking(d spec.Desired, script string) (names []string) {
 // CloseStranded implements check.Config.LocalFull. Once a VIP has left, the closes of its clients no longer arrive. Their
 // sessions would keep the database full for hours, and so keep the VIP from returning.
 func (d *Databases) CloseStranded(port uint16) {
-	if d.Host.CloseSockets == nil {
-		return
-	}
-
 	var stranded []netip.AddrPort
 	for vip := range d.Inactive() {
 		// A director that is also a real server keeps the VIP on its loopback interface, and its sessions work.

@@ -28,14 +28,11 @@ func (s *System) Facts(d spec.Desired) recommended.Facts {
 		ReachedApart: s.Members.ReachedApart(d),
 	}
 
-	// The remaining facts cost system calls, and few configurations depend on them.
-	for _, v := range d.VirtualServers {
-		if action, _ := v.FailureAction(spec.RealServer{}); v.Recommended && action == spec.Remove && v.CanQuiesce() {
-			facts.ExpiresTemplates = s.Settings.ExpiresTemplates()
-			facts.ExpiresConnections = s.Settings.ExpiresConnections()
-			facts.HostExpiresConnections = s.Settings.HostExpiresConnections()
-			break
-		}
+	// The remaining facts cost system calls, so they are read only if some object may depend on them.
+	if len(d.VirtualServers) > 0 {
+		facts.ExpiresTemplates = s.Settings.ExpiresTemplates()
+		facts.ExpiresConnections = s.Settings.ExpiresConnections()
+		facts.HostExpiresConnections = s.Settings.HostExpiresConnections()
 	}
 
 	probesOtherHost := false

@@ -20,10 +20,13 @@ func (s *System) Publish(events ...spec.Event) {
 		}
 		s.Tenure.Note(e)
 		s.Failovers.Observe(e)
-		if e.Kind == spec.KindVirtualServer || e.Kind == spec.KindAnycastAddress {
-			s.Wake(ServiceEvent)
-		}
-		if e.Kind == spec.KindCheckScript || e.Kind == spec.KindVRRPInstance {
+
+		switch e.Kind {
+		case spec.KindVirtualServer:
+			s.Wake(ServiceEvent, e.Name)
+		case spec.KindAnycastAddress:
+			s.Wake(AnycastEvent)
+		case spec.KindCheckScript, spec.KindVRRPInstance:
 			s.Wake(TrackerEvent)
 		}
 		if affectsPlacement(e) {

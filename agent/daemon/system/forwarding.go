@@ -30,7 +30,7 @@ func (s *System) Routes(d spec.Desired) recommended.Routes { return recommended.
 func (s *System) ForwardingFrom(d spec.Desired) func(server netip.Addr) Forwarding {
 	routes := sync.OnceValue(func() recommended.Routes { return s.Routes(d) })
 	derived := sync.OnceValue(func() []spec.DerivedSysctl {
-		return recommended.InterfaceSysctls(d, routes(), s.Settings.HasForceForwarding())
+		return recommended.InterfaceSysctls(d, s.Host, s.Settings.HasForceForwarding())
 	})
 
 	judge := func(family spec.Family, interfaces []string) Forwarding {
@@ -70,8 +70,10 @@ func (s *System) ForwardingFrom(d spec.Desired) func(server netip.Addr) Forwardi
 
 // InterfaceSysctls implements ipvssettings.Config.InterfaceSysctls.
 func (s *System) InterfaceSysctls() []spec.DerivedSysctl {
-	d := s.Running()
-	return recommended.InterfaceSysctls(d, s.Routes(d), s.Settings.HasForceForwarding())
+	if !s.Survey().HasNATServers() {
+		return nil
+	}
+	return recommended.InterfaceSysctls(s.Running(), s.Host, s.Settings.HasForceForwarding())
 }
 
 // DerivesForwarding is that of package recommended, on this host.
@@ -81,6 +83,9 @@ func (s *System) DerivesForwarding(d spec.Desired, v *spec.VirtualServer) bool {
 
 // Translates implements ipvssettings.Config.Translates.
 func (s *System) Translates() (hasServers bool, bypassed []string) {
+	if !s.Survey().HasNATServers() {
+		return false, nil
+	}
 	d := s.Running()
 
 	var servers []netip.Addr

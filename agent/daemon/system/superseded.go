@@ -35,7 +35,7 @@ func (s *System) resetFencedSessions(script string) {
 			}
 		}
 	}
-	if len(endpoints) == 0 || s.Host.CloseSockets == nil {
+	if len(endpoints) == 0 {
 		return
 	}
 

@@ -89,6 +89,8 @@ type State struct {
 	Running func() spec.Desired
 	// Derived returns the values by which recommended objects in that state differ from the stored ones.
 	Derived func() recommended.Values
+	// Survey returns what the virtual servers in that state need from the sysctls.
+	Survey func() recommended.Survey
 	// ReviewFacts has them derived again if the facts have changed. It does not block.
 	ReviewFacts func()
 	// ReleasedLately reports whether a VIP has left that state a short while ago.

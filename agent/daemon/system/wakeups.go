@@ -50,6 +50,7 @@ const (
 	LocalClientsChanged
 
 	ServiceEvent
+	AnycastEvent
 	TrackerEvent
 	PlacementEvent
 
@@ -110,6 +111,7 @@ var wakeups = [causeCount][]sleeper{
 
 	// An event is published.
 	ServiceEvent:   {yielder},
+	AnycastEvent:   {yielder},
 	TrackerEvent:   {trackerRanking},
 	PlacementEvent: {rulingLog},
 
@@ -155,7 +157,7 @@ const (
 )
 
 // Wake wakes the components that a cause concerns. It does not wait for them, so the caller may hold any lock but theirs.
-// services limits the balancer's pass to some virtual servers.
+// services limits the work of the balancer and the yielder to some virtual servers.
 func (s *System) Wake(cause Cause, services ...string) {
 	for _, which := range wakeups[cause] {
 		s.wakeOne(which, services)
@@ -196,7 +198,7 @@ func (s *System) wakeOne(which sleeper, services []string) {
 	case gate:
 		s.Gate.Trigger()
 	case yielder:
-		s.Yielder.Trigger()
+		s.Yielder.Trigger(services...)
 	case yielderRecheck:
 		s.Yielder.Recheck()
 	case trackerRanking:

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/daemon/host"
+	"github.com/lvs-director/terraform-provider-lvs/agent/evidence/witness"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/conntable"
 	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -15,6 +16,7 @@ import (
 type Observed struct {
 	*System
 	host.Network
+	witness.Explanations
 	// LocalService returns the trackers' verdict on a VRRP instance.
 	LocalService func(instance string) spec.Answer
 }
@@ -50,47 +52,6 @@ func (o Observed) Table() iter.Seq[conntable.Entry] { return o.Host.Connections(
 func (o Observed) LeavesQuiesced() bool {
 	value, err := o.Host.Settings.Machine.Sysctl("net.ipv4.vs.expire_quiescent_template")
 	return err == nil && value != 0
-}
-
-// Excuses implements witness.Director. A server whose check has begun to fail explains lost connections until it leaves the
-// table, unless no server passes.
-func (o Observed) Excuses(object spec.Subject) bool {
-	d := o.Running()
-	if object.Kind == spec.KindVRRPInstance {
-		for name, track := range d.VRRPInstances[object.Name].TrackScripts {
-			passing, known := o.Checker.Script(name)
-			fails := known && passing == track.Inverse || o.Checker.Restarting(name)
-			if fails && track.Proves(d.CheckScripts[name]) {
-				return true
-			}
-		}
-		return false
-	}
-
-	status, _ := o.Balancer.ServiceStatus(object.Name)
-	if status.LiveWeight == 0 || status.SorryServer || status.FailingOpen {
-		return true
-	}
-
-	var failing, passing bool
-	for address := range d.RealServers[object.Name] {
-		facts, checked := o.Checker.Facts(spec.ServerKey{VirtualServer: object.Name, Address: address})
-		if server := status.RealServers[address.String()]; server.Healthy && checked && facts.Phase == spec.CheckRunning {
-			failing = failing || !facts.Passed
-			passing = passing || facts.Passed
-		}
-	}
-	return failing && passing
-}
-
-// Guesses implements witness.Director.
-func (o Observed) Guesses(object spec.Subject) bool {
-	if object.Kind != spec.KindVirtualServer || !o.Running().VirtualServers[object.Name].FailOpen.IsNarrow() {
-		return false
-	}
-
-	status, _ := o.Balancer.ServiceStatus(object.Name)
-	return status.FailingOpen
 }
 
 // Suspect implements witness.Director. The holder then reads the firewall again.

@@ -127,11 +127,15 @@ func (w *Witness) Lost(ctx context.Context, baseline Baseline) (evidence string)
 	open := baseline
 	for round := 1; len(open) > 0; round++ {
 		began := time.Now()
-		open, evidence = w.regressions(ctx, open)
+		open, evidence = w.regressions(ctx, open, inquiry{handshakes: spec.MaxHandshakes, trace: round > 1})
 		if len(open) == 0 {
 			break
 		}
 
+		// A rate limit may be at fault, and not the write. Only current rules and a trace can show that.
+		if round == 1 {
+			w.ExpireFirewall()
+		}
 		if round == confirmRounds {
 			return evidence
 		}
@@ -144,9 +148,9 @@ func (w *Witness) Lost(ctx context.Context, baseline Baseline) (evidence string)
 }
 
 // regressions probes a baseline once. It returns the endpoints that do worse, and describes one of them.
-func (w *Witness) regressions(ctx context.Context, baseline Baseline) (failing Baseline, evidence string) {
+func (w *Witness) regressions(ctx context.Context, baseline Baseline, how inquiry) (failing Baseline, evidence string) {
 	targets := w.remaining(baseline)
-	results := w.observe(ctx, targets, inquiry{handshakes: spec.MaxHandshakes})
+	results := w.observe(ctx, targets, how)
 
 	failing = Baseline{}
 	for _, t := range targets {

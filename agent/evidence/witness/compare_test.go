@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/firewall"
+	"github.com/lvs-director/terraform-provider-lvs/agent/kernel/vipprobe"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 	st "github.com/lvs-director/terraform-provider-lvs/internal/test/spectest"
 )
@@ -51,6 +53,23 @@ func TestOnlyARegressionIsLost(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestARateLimitThatTheCachedRulesLackIsNoRegression(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newDirector(st.State())
+		w := newWitness(f)
+		f.results["d2"] = answered
+		baseline, _ := w.Before(t.Context(), Scope{Service: "web"}, nil)
+
+		f.results["d2"] = withControl(silent, answered)
+		screening{probe: vipprobe.Arrived}.install(w)
+		w.ExpireFirewall = func() { screening{fate: firewall.MayDrop, probe: vipprobe.Arrived}.install(w) }
+
+		if evidence := w.Lost(t.Context(), baseline); evidence != "" {
+			t.Errorf("the write is blamed: %s", evidence)
+		}
+	})
 }
 
 func TestBaselineDoesNotWaitForWhatIsKnownToBeSilent(t *testing.T) {

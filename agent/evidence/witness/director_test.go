@@ -177,6 +177,7 @@ func newWitness(d Director) *Witness {
 	w.Firewall = func(spec.Protocol, netip.AddrPort, netip.AddrPort) (_, _ firewall.Fate) {
 		return firewall.Passes, firewall.Passes
 	}
+	w.ExpireFirewall = func() {}
 	w.Trace = func() func() map[vipprobe.Ports]vipprobe.Progress {
 		return func() map[vipprobe.Ports]vipprobe.Progress { return nil }
 	}

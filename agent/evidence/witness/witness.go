@@ -60,13 +60,15 @@ type Director interface {
 // Each round adds to the records of the endpoints, and publish derives the paths of the objects from those records. Only
 // Run does either. The other methods run concurrently with it. They add to a history, but never change a path.
 type Witness struct {
-	// The caller sets these three before Run.
+	// The caller sets these four before Run.
 
 	// Admit exempts probes from these addresses from the client filters, and reports whether there is a filter.
 	Admit func(sources []netip.Addr) bool
 	// Firewall is flows.Watch.Fate, and Trace is that of vipprobe.Prober.
 	Firewall func(protocol spec.Protocol, client, to netip.AddrPort) (fate, elsewhere firewall.Fate)
 	Trace    func() (stop func() map[vipprobe.Ports]vipprobe.Progress)
+	// ExpireFirewall makes Firewall read the rules again.
+	ExpireFirewall func()
 
 	director Director
 	// enabled returns false if the operator has turned probes off.

@@ -31,6 +31,8 @@ type facts struct {
 	others      serving.Cluster
 	// shortfall judges a director. It is built on first use if it is nil.
 	shortfall func(director string, vips []netip.Addr) serving.Shortfall
+	// judge is nil too, unless it is shared.
+	judge *serving.Judge
 	// lasted records that a condition is true now, and returns for how long it has been.
 	lasted func(condition) time.Duration
 	// lagging has only the instances whose lag was measured.
@@ -54,7 +56,7 @@ func (f facts) cluster() serving.Cluster {
 
 // withOwn returns the facts with a newer snapshot of this director.
 func (f facts) withOwn(own *spec.Snapshot) facts {
-	f.own, f.shortfall = own, nil
+	f.own, f.shortfall, f.judge = own, nil, nil
 	return f
 }
 
@@ -84,7 +86,7 @@ func (s Sources) facts(ctx context.Context) facts {
 
 	others := s.Others(queryCtx)
 	f := facts{others: others, own: s.Self(ctx), connections: s.Connections(), sinceFilled: rules.MaxBusy}
-	f.shortfall = f.cluster().Shortfalls()
+	f.shortfall, f.judge = f.cluster().Shortfalls(), f.cluster().NewJudge()
 	return f
 }
 

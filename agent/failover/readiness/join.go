@@ -75,7 +75,7 @@ func (f facts) announcementObstacle(name string, waited time.Duration) string {
 	case !someUnreachable && len(f.others) > 0:
 		// No director announces the address, so there is no traffic to protect.
 		return ""
-	case waited < rules.MaxUncertain && serving.Unchecked(f.own, q.ranking.VIPs):
+	case waited < rules.MaxUncertain && serving.Unchecked(f.own, serving.ServicesOn(f.own, q.ranking.VIPs)):
 		return "its first health checks have not finished"
 	case someUnreachable:
 		return f.filling(waited)
@@ -92,8 +92,9 @@ func (f facts) incomplete(r rules.Ranking) string {
 
 	// A difference that may be intended counts only while the apply is still writing.
 	stillWriting := f.sinceFilled < rules.FillPause
+	judge := cmp.Or(f.judge, f.cluster().NewJudge())
 	for _, vip := range r.VIPs {
-		gap := f.cluster().Gap(self, vip)
+		gap := judge.Gap(self, vip)
 		counts := stillWriting || !gap.Intended
 		if gap.What != "" && counts {
 			return "no apply has added " + gap.What + " here yet"

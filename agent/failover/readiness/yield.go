@@ -33,7 +33,7 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) yieldChoi
 
 	// An unserved service counts even while the others cannot be read, so that the winner of a split brain yields immediately.
 	someUnreadable := len(f.others.Unreachable()) > 0
-	mayTrailUnseen := someUnreadable && slices.ContainsFunc(r.VIPs, serving.Troubled(f.own))
+	mayTrailUnseen := someUnreadable && own.Troubled
 	var unserved time.Duration
 	if len(own.Services) > 0 || mayTrailUnseen {
 		unserved = f.lasted(condition{candidate: object})
@@ -55,7 +55,7 @@ func (f facts) yield(object spec.Subject, sinceElection time.Duration) yieldChoi
 		return rules.Decide(c)
 	})
 
-	failsChecks := len(own.Services) > 0 && slices.ContainsFunc(r.VIPs, serving.Troubled(f.own))
+	failsChecks := len(own.Services) > 0 && own.Troubled
 	return yieldChoice{choice: best, outdated: own.Outdated != "", failing: own.MayBeFailing() || failsChecks}
 }
 

@@ -22,6 +22,8 @@ const (
 	// builds a snapshot, so the interval grows by itself for every serversPerReview real servers.
 	reviewInterval   = 12 * housekeeping.Interval
 	serversPerReview = 2000
+	// Each election causes reviews, and each review reads all servers. So with many of both, reviews are further apart.
+	pausePerInstanceAndServer, maxPause = 2500 * time.Nanosecond, 2 * time.Second
 	// standInPoll is how often a director that has left an anycast address checks that another one announces it.
 	standInPoll = 500 * time.Millisecond
 )
@@ -35,6 +37,8 @@ type Yielder struct {
 	// Gate supplies the facts that confirm a move, and Polled those that detect one.
 	Gate   *Gate
 	Polled Sources
+	// Matters reports whether a virtual server fails here, or is tracked. It does not build a whole snapshot.
+	Matters func(ctx context.Context, service string) bool
 	// Partners returns the other directors.
 	Partners func() spec.Partners
 	// Instances returns the active VRRP instances, with the time since their last election.
@@ -53,13 +57,14 @@ type Yielder struct {
 	initWake sync.Once
 	// recheckRequested is when Recheck was last called, in Unix nanoseconds.
 	recheckRequested atomic.Int64
+	news             news
 
 	// The rest belongs to Run. outdated means that the last round found a missed change.
-	streaks  streaks
-	backlogs backlogs
-	terms    terms
-	outdated bool
-	servers  int
+	streaks            streaks
+	backlogs           backlogs
+	terms              terms
+	outdated           bool
+	servers, instances int
 	// resigned is that of facts, and suspended has the instances whose failover resumes when a successor recovers.
 	resigned  map[spec.Subject]bool
 	suspended map[string]suspension
@@ -70,8 +75,9 @@ func (y *Yielder) woken() chan struct{} {
 	return y.wake
 }
 
-// Trigger signals that a role or the state of a service has changed. It does not block.
-func (y *Yielder) Trigger() {
+// Trigger signals that some virtual servers have changed or, without names, anything else. It does not block.
+func (y *Yielder) Trigger(services ...string) {
+	y.news.add(services)
 	goroutine.Wake(y.woken())
 }
 
@@ -83,27 +89,61 @@ func (y *Yielder) Recheck() {
 
 // Run works until the context is done.
 func (y *Yielder) Run(ctx context.Context) error {
-	for {
-		var next <-chan time.Time
+	for ctx.Err() == nil {
+		y.news.take()
 		if again := y.review(ctx); again > 0 {
-			next = time.After(again)
-		} else {
-			next = housekeeping.Next(reviewInterval * time.Duration(1+y.servers/serversPerReview))
+			y.awaitReview(ctx, time.After(again), func() bool { return true })
+			continue
 		}
 
-		// Limit the rate of reviews, because among many services some change all the time.
-		pause := time.After(minPoll)
+		next := housekeeping.Next(reviewInterval * time.Duration(1+y.servers/serversPerReview))
+		y.awaitReview(ctx, next, func() bool { return y.hasRelevantNews(ctx) })
+	}
+	return nil
+}
+
+// awaitReview returns at the next regular review, or after a Trigger. One that is not relevant only brings the next review forward,
+// because a change can cause a failure that has no event of its own.
+func (y *Yielder) awaitReview(ctx context.Context, next <-chan time.Time, isRelevant func() bool) {
+	// Limit the rate, because among many services some change all the time.
+	pause := time.After(y.pause())
+	var wake chan struct{} // nil during a pause
+	var soon <-chan time.Time
+
+	for {
 		select {
 		case <-ctx.Done():
-			return nil
-		case <-y.woken():
-			select {
-			case <-pause:
-			case <-next:
-			}
+			return
 		case <-next:
+			return
+		case <-soon:
+			return
+		case <-pause:
+			wake = y.woken()
+		case <-wake:
+			if isRelevant() {
+				return
+			}
+			wake, pause = nil, time.After(minPoll)
+			if soon == nil {
+				soon = time.After(maxPause)
+			}
 		}
 	}
+}
+
+func (y *Yielder) pause() time.Duration {
+	return min(max(minPoll, time.Duration(y.instances*y.servers)*pausePerInstanceAndServer), maxPause)
+}
+
+// hasRelevantNews is for a director that has had nothing to compare. A review builds a whole snapshot, which an apply of many working
+// services would otherwise cause all the time.
+func (y *Yielder) hasRelevantNews(ctx context.Context) bool {
+	services, isGeneral := y.news.take()
+	if isGeneral || len(y.objects()) == 0 {
+		return isGeneral
+	}
+	return slices.ContainsFunc(services, func(name string) bool { return y.Matters(ctx, name) })
 }
 
 // objects returns what this director holds or has left to others, with the time since the last election.
@@ -191,7 +231,7 @@ func (y *Yielder) review(ctx context.Context) (again time.Duration) {
 
 		stillLooking := rechecks && !y.outdated
 		if sinceElection < rules.ElectionWindow || stillLooking {
-			again = min(again, max(minPoll, min(sinceElection, rules.ElectionWindow)/4))
+			again = min(again, max(y.pause(), min(sinceElection, rules.ElectionWindow)/4))
 		}
 	}
 
@@ -206,16 +246,16 @@ func (y *Yielder) objectsToCompare(ctx context.Context, rechecks bool) map[spec.
 	}
 
 	own := y.Polled.Self(ctx)
-	y.servers, y.terms = own.Servers(), y.terms.next(own, objects)
+	y.servers, y.instances, y.terms = own.Servers(), len(own.VRRPInstances), y.terms.next(own, objects)
 	if rechecks {
 		return objects
 	}
 
-	troubled := serving.Troubled(own)
+	index := serving.IndexOf(own)
 	maps.DeleteFunc(objects, func(object spec.Subject, sinceElection time.Duration) bool {
 		mayFail := seeksSuccessor(own, object) || y.terms.hasWeakened(object)
 		settled := sinceElection >= rules.ElectionWindow && !isAway(own, object) && !mayFail && !y.isRecalled(object)
-		return settled && !slices.ContainsFunc(serving.VIPsOf(own, object), troubled)
+		return settled && !index.IsTroubled(serving.VIPsOf(own, object))
 	})
 	return objects
 }

@@ -5,11 +5,13 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/lvs-director/terraform-provider-lvs/agent/failover/connsync"
+	"github.com/lvs-director/terraform-provider-lvs/agent/support/housekeeping"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/serving/rules"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
@@ -205,6 +207,46 @@ func TestHolderStaysIfAnApplyReachesItDuringTheHandover(t *testing.T) {
 	if h.yield(t.Context(), web, choice{}); other.MissedChanges != nil {
 		t.Error("it does not hand over its connections first")
 	}
+}
+
+func TestOnlyAServiceThatMattersCausesAnImmediateReview(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		own := director(setup{state: spec.InstanceActive, priority: 150, server: healthy})
+		var snapshots atomic.Int32
+		sources := sourcesOf(own, nil, connsync.State{})
+		sources.Self = func(context.Context) *spec.Snapshot { snapshots.Add(1); return own }
+
+		y := completeYielder(&Yielder{
+			Gate: newGate(Config{Sources: sources}), Polled: sources,
+			Partners:  func() spec.Partners { return spec.Partners{"d2": "there"} },
+			Instances: func() map[string]time.Duration { return map[string]time.Duration{"web": time.Hour} },
+			Addresses: func() map[string]spec.AnycastAddressState { return nil },
+			Matters:   func(_ context.Context, service string) bool { return service == "failing" },
+		})
+
+		// The regular review then comes after the end of the test.
+		time.Sleep(housekeeping.Until(reviewInterval))
+		go func() { _ = y.Run(t.Context()) }()
+
+		for _, step := range []struct {
+			services []string
+			within   time.Duration
+			want     int32
+		}{
+			{[]string{"working"}, minPoll, 0},
+			{[]string{"working", "failing"}, minPoll, 1},
+			{nil, minPoll, 1},
+			{[]string{"working"}, minPoll + maxPause, 1},
+		} {
+			synctest.Wait()
+			snapshots.Store(0)
+			y.Trigger(step.services...)
+			if time.Sleep(step.within + time.Millisecond); snapshots.Load() != step.want {
+				t.Errorf("%d reviews after a change of %q, want %d", snapshots.Load(), step.services, step.want)
+			}
+		}
+	})
 }
 
 func TestHealthyHolderQueriesNoPartner(t *testing.T) {

@@ -67,6 +67,13 @@ func (c *Cache) Rules() *Host {
 	return c.rules
 }
 
+// Expire ends the pause between two reads, for a rare decision that must not rest on old rules.
+func (c *Cache) Expire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.next = time.Time{}
+}
+
 func (c *Cache) refresh(done func()) {
 	defer done()
 	if c.read == nil {

@@ -101,3 +101,28 @@ func TestCacheForgetsRulesThatItCannotRead(t *testing.T) {
 		}
 	})
 }
+
+func TestExpiredCacheReadsDespiteItsBudget(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var k fakeKernel
+		k.legacy.Store(true)
+		c := k.cache(300 * time.Millisecond)
+		for range 300 {
+			c.Rules()
+			time.Sleep(minPause)
+		}
+		for before := k.reads.Load(); k.reads.Load() == before; time.Sleep(minPause) {
+			c.Rules()
+		}
+
+		old := c.Rules()
+		time.Sleep(2 * minPause)
+		if c.Rules() != old {
+			t.Fatal("the budget has not slowed the reads down")
+		}
+		if c.Expire(); c.Rules() == old {
+			t.Error("the rules are still the old ones")
+		}
+	})
+}

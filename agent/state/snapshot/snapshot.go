@@ -4,6 +4,7 @@ package snapshot
 import (
 	"context"
 	"reflect"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -41,7 +42,8 @@ type Cache struct {
 // Entry is a snapshot. Equal snapshots in a row have the same Body, which readers must not modify.
 type Entry struct {
 	Body *spec.Snapshot
-	ETag string
+	// ETag encodes the whole Body on its first call.
+	ETag func() string
 	// Events is the revision of the last event that the snapshot reflects.
 	Events uint64
 
@@ -120,13 +122,11 @@ func (c *Cache) build(e Entry, status spec.Status) {
 	e.Events = status.Events.Revision
 	e.servers = body.Servers()
 
+	e.ETag = sync.OnceValue(func() string { return spec.ETag(body) })
+
 	// Comparing is cheaper than hashing, because it skips the maps that the two snapshots share.
-	e.ETag = c.last.ETag
-	if !reflect.DeepEqual(e.Body, c.last.Body) {
-		e.ETag = spec.ETag(body)
-	}
-	if e.ETag == c.last.ETag {
-		e.Body = c.last.Body
+	if reflect.DeepEqual(e.Body, c.last.Body) {
+		e.Body, e.ETag = c.last.Body, c.last.ETag
 	}
 
 	e.cost = time.Since(e.begun)

@@ -42,7 +42,7 @@ func TestPollingReusesASnapshotBySizeUntilSomethingIsKnownToChange(t *testing.T)
 					t.Errorf("%d servers, step %d: %d builds, the same body: %t", servers, i, builds-before, got.Body == first.Body)
 				}
 			}
-			if d.Revision++; c.Recent(t.Context()).ETag == first.ETag {
+			if d.Revision++; c.Recent(t.Context()).ETag() == first.ETag() {
 				t.Error("a commit does not show")
 			}
 		})
@@ -66,7 +66,7 @@ func TestEachChangeOfTheStatusChangesTheETag(t *testing.T) {
 			time.Sleep(time.Millisecond)
 			e := c.New(t.Context())
 			want := spec.NewSnapshot(d, status)
-			if want.Unmanaged = e.Body.Unmanaged; e.ETag != spec.ETag(want) {
+			if want.Unmanaged = e.Body.Unmanaged; e.ETag() != spec.ETag(want) {
 				t.Errorf("%s, version %s: the ETag is not that of the status", name, version)
 			}
 		}
@@ -86,7 +86,7 @@ func TestRebuildingDoesNotModifyAnEarlierSnapshot(t *testing.T) {
 		if next := c.New(t.Context()); !next.Body.VirtualServers["web"].RealServers[address].Status.Healthy {
 			t.Error("the new snapshot has the previous state")
 		}
-		if spec.ETag(*first.Body) != first.ETag {
+		if spec.ETag(*first.Body) != first.ETag() {
 			t.Error("the earlier snapshot was modified")
 		}
 	})

@@ -41,10 +41,10 @@ type effects struct {
 }
 
 func effectsOf(d spec.Desired) effects {
-	running, values := recommended.Derive(d, recommended.Usual())
-	e := effects{Derived: values.Services["web"], IsSet: map[string]bool{}}
+	running := recommended.DerivationOf(d, recommended.Usual())
+	e := effects{Derived: running.Values.Services["web"], IsSet: map[string]bool{}}
 
-	for _, s := range recommended.SurveyOf(running).IPVSSysctls() {
+	for _, s := range running.Survey.IPVSSysctls() {
 		// The host leaves conn_reuse_mode out wherever expire_nodest_conn is set.
 		if s.Name != recommended.ConnReuseMode {
 			e.IsSet[s.Name] = s.LeftOut == ""

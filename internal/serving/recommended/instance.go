@@ -1,7 +1,6 @@
 package recommended
 
 import (
-	"net/netip"
 	"slices"
 	"time"
 
@@ -18,10 +17,10 @@ const (
 // group is a sync group, or an instance without one.
 type group struct {
 	spec.Desired
-	facts   Facts
-	ssh     sshRule
-	members []spec.VRRPInstance
-	service LocalService
+	facts    Facts
+	services *census
+	members  []spec.VRRPInstance
+	service  LocalService
 	// isLocal means that a program on the directors serves the VIPs, or may.
 	isLocal bool
 	// balances means that a virtual server is on the VIPs.
@@ -30,40 +29,22 @@ type group struct {
 	hasPartner bool
 }
 
-func instanceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedInstance {
-	all := map[string]*spec.DerivedInstance{}
-	isBalanced, ssh := balancedInstances(d), sshRuleOf(d)
+func groupOf(d spec.Desired, names []string, facts Facts, services *census) group {
+	g := group{Desired: d, facts: facts, services: services, service: LocalServiceOf(d, names, facts)}
+	for _, name := range names {
+		v := d.VRRPInstances[name]
+		g.members = append(g.members, v)
 
-	for _, names := range spec.Groups(d.VRRPInstances) {
-		g := group{Desired: d, facts: facts, ssh: ssh, service: LocalServiceOf(d, names, facts), balances: slices.ContainsFunc(names, isBalanced)}
-		for _, name := range names {
-			g.members = append(g.members, d.VRRPInstances[name])
-		}
-		hasPorts := g.some(func(v spec.VRRPInstance) bool { return len(v.ServicePorts) > 0 })
-		g.isLocal = g.service.Tracked || g.service.Undecided || hasPorts
-
-		isOnlyHere := func(name string) bool { return d.Ownerships.Get(spec.KindVRRPInstance, name).HasOneDirector() }
-		g.hasPartner = facts.HasPartners && !slices.ContainsFunc(names, isOnlyHere)
-
-		for i, v := range g.members {
-			if derived := g.derive(names[i], v); len(derived.Reasons) > 0 {
-				all[names[i]] = &derived
-			}
-		}
-	}
-	return all
-}
-
-// balancedInstances returns a test for the instances with a virtual server on their VIPs. A firewall mark may match none of them.
-func balancedInstances(d spec.Desired) func(instance string) bool {
-	addresses, followed := map[netip.Addr]bool{}, map[string]bool{}
-	for _, v := range d.VirtualServers {
-		addresses[v.Address], followed[v.Follow] = true, true
+		// A firewall mark may match none of the VIPs.
+		g.balances = g.balances || services.followed.has(name) || slices.ContainsFunc(v.VIPs(), services.addresses.has)
 	}
 
-	return func(name string) bool {
-		return followed[name] || slices.ContainsFunc(d.VRRPInstances[name].VIPs(), func(vip netip.Addr) bool { return addresses[vip] })
-	}
+	hasPorts := g.some(func(v spec.VRRPInstance) bool { return len(v.ServicePorts) > 0 })
+	g.isLocal = g.service.Tracked || g.service.Undecided || hasPorts
+
+	isOnlyHere := func(name string) bool { return d.Ownerships.Get(spec.KindVRRPInstance, name).HasOneDirector() }
+	g.hasPartner = facts.HasPartners && !slices.ContainsFunc(names, isOnlyHere)
+	return g
 }
 
 func (g group) some(matches func(spec.VRRPInstance) bool) bool {
@@ -108,7 +89,7 @@ func (g group) derive(instance string, v spec.VRRPInstance) spec.DerivedInstance
 	return derived
 }
 
-func with[V bool | int](m map[string]V, key string, value V) map[string]V {
+func with[V bool | int | Survey](m map[string]V, key string, value V) map[string]V {
 	if m == nil {
 		m = map[string]V{}
 	}

@@ -43,23 +43,14 @@ type Values struct {
 
 // Derive returns the configuration that a director runs, and the values by which it differs from the stored one.
 func Derive(stored spec.Desired, facts Facts) (spec.Desired, Values) {
-	values := Values{Instances: instanceValues(stored, facts), Services: serviceValues(stored, facts)}
-	running := stored
+	d := DerivationOf(stored, facts)
+	return d.Desired, d.Values
+}
 
-	if len(values.Instances) > 0 {
-		running.VRRPInstances = maps.Clone(stored.VRRPInstances)
-	}
-	for name, derived := range values.Instances {
-		running.VRRPInstances[name] = stored.VRRPInstances[name].With(derived)
-	}
-
-	if len(values.Services) > 0 {
-		running.VirtualServers = maps.Clone(stored.VirtualServers)
-	}
-	for name, derived := range values.Services {
-		running.VirtualServers[name] = stored.VirtualServers[name].With(derived)
-	}
-	return running, values
+// DerivationOf is Derive with all results.
+func DerivationOf(stored spec.Desired, facts Facts) Derivation {
+	d, _ := new(Deriver).Update(stored, facts, Changes{Other: true})
+	return d
 }
 
 // WithoutDrains returns running instances without their derived drain_timeout.

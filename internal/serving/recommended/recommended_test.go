@@ -172,7 +172,7 @@ func TestService(t *testing.T) {
 
 		got := strings.Join(words, " ") + ";"
 		short := map[string]string{recommended.ExpireNodestConn: "nodest", recommended.ExpireQuiescentTemplate: "template", recommended.ConnReuseMode: "reuse"}
-		for _, s := range recommended.SurveyOf(running).IPVSSysctls() {
+		for _, s := range recommended.DerivationOf(tt.desired, recommended.Usual()).Survey.IPVSSysctls() {
 			if s.LeftOut == "" {
 				got += " " + short[s.Name]
 			}
@@ -236,9 +236,7 @@ func TestAHashLetsExpiryBeDerived(t *testing.T) {
 		"templates do not expire": {st.State(st.Web(on, hash, persistent), settings(`"sysctls":{"expire_quiescent_template":false}`)), false},
 		"a server is removed":     {st.State(st.Web(on, hash), st.Server(1, `"on_failure":"remove"`)), false},
 	} {
-		running, _ := recommended.Derive(tt.desired, recommended.Facts{})
-
-		if s := recommended.SurveyOf(running).IPVSSysctls()[0]; (s.LeftOut == "") != tt.want {
+		if s := recommended.DerivationOf(tt.desired, recommended.Facts{}).Survey.IPVSSysctls()[0]; (s.LeftOut == "") != tt.want {
 			t.Errorf("%s: %+v", name, s)
 		}
 	}
@@ -264,7 +262,7 @@ func TestInterfaceSysctls(t *testing.T) {
 		"refused":    {st.State(st.Web(on, nat), noForwarding), twoArmed, "[]"},
 	} {
 		var got []string
-		for _, s := range recommended.InterfaceSysctls(tt.desired, recommended.RoutesOf(tt.desired, tt.host), false) {
+		for _, s := range recommended.InterfaceSysctls(tt.desired, tt.host, false) {
 			got = append(got, fmt.Sprintf("%s=%d", strings.TrimPrefix(s.Name, "net.ipv4.conf."), s.Value))
 		}
 		if fmt.Sprint(got) != tt.want {
@@ -299,7 +297,7 @@ func TestIPv6ForwardingIsDerivedOnlyForSingleInterfaces(t *testing.T) {
 		"refused":      {st.With(d, settings(`"sysctls":{"ipv6_forward":false}`)), true, "[]"},
 	} {
 		var got []string
-		for _, s := range recommended.InterfaceSysctls(tt.desired, recommended.RoutesOf(tt.desired, hostRoutes{{"::/0", "eth1", 0}}), tt.hasForceForwarding) {
+		for _, s := range recommended.InterfaceSysctls(tt.desired, hostRoutes{{"::/0", "eth1", 0}}, tt.hasForceForwarding) {
 			got = append(got, s.Name)
 		}
 		if fmt.Sprint(got) != tt.want {

@@ -1,10 +1,7 @@
 package recommended
 
 import (
-	"maps"
 	"net/netip"
-	"slices"
-	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -13,68 +10,74 @@ import (
 // connections are short.
 const Scheduler = "wrr"
 
-func serviceValues(d spec.Desired, facts Facts) map[string]*spec.DerivedService {
-	anycast := map[netip.Addr]bool{}
+// placement is what the VRRP instances and the anycast addresses mean for the virtual servers.
+type placement struct {
+	anycast map[netip.Addr]bool
+	// instanceOf has either instance while a VIP moves between two. A service stays in the table as long as one of them holds its VIP.
+	instanceOf map[netip.Addr]string
+	// causesFault has the services whose tracker asks for a fault. A director that fails open only drops its priority, which moves
+	// a VIP less surely.
+	causesFault map[string]bool
+}
+
+func placementOf(d spec.Desired) placement {
+	p := placement{anycast: map[netip.Addr]bool{}, instanceOf: map[netip.Addr]string{}, causesFault: map[string]bool{}}
 	for _, v := range d.AnycastAddresses {
 		for _, address := range v.Addresses {
-			anycast[address] = true
+			p.anycast[address] = true
 		}
 	}
 
-	// A director that fails open only drops its priority, which moves a VIP less surely than the fault that a tracker asks for.
-	causesFault := map[string]bool{}
-	for _, v := range d.VRRPInstances {
+	for instance, v := range d.VRRPInstances {
+		for _, vip := range v.VIPs() {
+			p.instanceOf[vip] = max(p.instanceOf[vip], instance)
+		}
 		for name, tracker := range v.TrackVirtualServers {
-			causesFault[name] = causesFault[name] || tracker.Weight == 0
+			p.causesFault[name] = p.causesFault[name] || tracker.Weight == 0
 		}
 	}
+	return p
+}
 
-	udp, instanceOf := udpHashesOf(d), sync.OnceValue(func() map[netip.Addr]string { return instancesByVIP(d) })
-	all := map[string]*spec.DerivedService{}
-	for name, v := range d.VirtualServers {
-		if !v.Recommended {
-			continue
-		}
+// differsFor reports whether a change of the instances concerns a virtual server.
+func (p placement) differsFor(service string, address netip.Addr, former placement) bool {
+	return p.instanceOf[address] != former.instanceOf[address] || p.causesFault[service] != former.causesFault[service]
+}
 
-		// The other values depend on follow.
-		var follow string
-		if MayDeriveFollow(&v, len(anycast) > 0, facts.SharesIPVS) && d.ForwardsTo(name, facts.Addresses) {
-			follow = instanceOf()[v.Address]
-			v.Follow = follow
-		}
-
-		mayBeAnycast := anycast[v.Address] || v.FirewallMark != 0 && len(anycast) > 0
-		derived := deriveService(&v, mayBeAnycast || causesFault[name])
-		if follow != "" {
-			derived.Follow = follow
-			derived.Reasons["/follow"] = "this director is also a real server, and as a backup it would balance connections a second time"
-		}
-		if reason := reasonToQuiesce(&v, udp, facts); reason != "" && !resetsWithoutDefaults(d, &v, facts) {
-			derived.OnFailure, derived.Reasons["/on_failure"] = spec.Quiesce, reason
-		}
-
-		if len(derived.Reasons) > 0 {
-			all[name] = &derived
-		}
+// serviceValues returns nil if nothing is derived.
+func (x *Deriver) serviceValues(d spec.Desired, name string, v spec.VirtualServer, facts Facts) *spec.DerivedService {
+	if !v.Recommended {
+		return nil
 	}
-	return all
+	hasAnycast := len(x.placement.anycast) > 0
+
+	// The other values depend on follow.
+	var follow string
+	if MayDeriveFollow(&v, hasAnycast, facts.SharesIPVS) && d.ForwardsTo(name, facts.Addresses) {
+		follow = x.placement.instanceOf[v.Address]
+		v.Follow = follow
+	}
+
+	mayBeAnycast := x.placement.anycast[v.Address] || v.FirewallMark != 0 && hasAnycast
+	derived := deriveService(&v, mayBeAnycast || x.placement.causesFault[name])
+	if follow != "" {
+		derived.Follow = follow
+		derived.Reasons["/follow"] = "this director is also a real server, and as a backup it would balance connections a second time"
+	}
+	if reason := reasonToQuiesce(&v, x.census.udp, facts); reason != "" && !resetsWithoutDefaults(d, &v, facts) {
+		derived.OnFailure, derived.Reasons["/on_failure"] = spec.Quiesce, reason
+	}
+
+	if len(derived.Reasons) == 0 {
+		return nil
+	}
+	return &derived
 }
 
 // MayDeriveFollow reports whether a director that is a server of a service lets it follow the instance with its VIP. That turns on a
 // sysctl for the whole host, which anycast and other programs may not survive.
 func MayDeriveFollow(v *spec.VirtualServer, hasAnycast, sharesIPVS bool) bool {
 	return v.Recommended && v.Follow == "" && v.Address.IsValid() && !hasAnycast && !sharesIPVS
-}
-
-// instancesByVIP picks either instance while a VIP moves between two. A service stays in the table as long as one of them holds its VIP.
-func instancesByVIP(d spec.Desired) map[netip.Addr]string {
-	all := map[netip.Addr]string{}
-	for _, name := range slices.Sorted(maps.Keys(d.VRRPInstances)) {
-		for _, vip := range d.VRRPInstances[name].VIPs() {
-			all[vip] = name
-		}
-	}
-	return all
 }
 
 // resetsWithoutDefaults reports whether a service would have expire_nodest_conn without any derived value. Removing a failed server
@@ -113,7 +116,7 @@ func reasonToQuiesce(v *spec.VirtualServer, udp hashes, facts Facts) string {
 // mayBorrowFallback is false for a hash that may also place UDP flows. Those stay on a server with weight 0, so a firewall mark has to
 // remove it. So does a UDP service, and the TCP service beside it has to do the same to give each client the same server.
 func mayBorrowFallback(v *spec.VirtualServer, udp hashes) bool {
-	return v.NeedsFallback() && v.FirewallMark == 0 && !udp[hashOf(v)]
+	return v.NeedsFallback() && v.FirewallMark == 0 && !udp.has(hashOf(v))
 }
 
 // hash identifies the services that send a client to the same server.
@@ -122,19 +125,9 @@ type hash struct {
 	scheduler string
 }
 
-type hashes map[hash]bool
+type hashes = tally[hash]
 
 func hashOf(v *spec.VirtualServer) hash { return hash{v.Address, v.Scheduler} }
-
-func udpHashesOf(d spec.Desired) hashes {
-	all := hashes{}
-	for _, v := range d.VirtualServers {
-		if v.Protocol == spec.UDP {
-			all[hashOf(&v)] = true
-		}
-	}
-	return all
-}
 
 // deriveService takes withdrawsVIP for a service whose failure is meant to take its VIP off the director.
 func deriveService(v *spec.VirtualServer, withdrawsVIP bool) spec.DerivedService {

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
@@ -23,30 +24,51 @@ type Survey struct {
 	recommended, plain bool
 	anycast            bool
 	// removes means that a failed TCP server leaves the table without being fenced.
-	removes bool
+	removes       bool
+	hasNATServers bool
 	// The rest concerns the servers of recommended virtual servers.
 	fences, direct, translates bool
 }
 
-// SurveyOf surveys a running configuration.
-func SurveyOf(d spec.Desired) (s Survey) {
-	for _, v := range d.VirtualServers {
-		s.recommended = s.recommended || v.Recommended
-		s.plain = s.plain || !v.Recommended
+// surveys has the Survey of each virtual server alone. Few of them differ, so they are combined by their distinct values.
+type surveys struct {
+	byName   map[string]Survey
+	distinct tally[Survey]
+}
+
+func (all *surveys) set(name string, s Survey, exists bool) {
+	if former, existed := all.byName[name]; existed {
+		all.distinct.add(former, -1, nil)
+		delete(all.byName, name)
 	}
+	if exists {
+		all.distinct.add(s, 1, nil)
+		all.byName = with(all.byName, name, s)
+	}
+}
+
+func (all *surveys) combined(d spec.Desired) Survey {
+	s := Survey{anycast: len(d.AnycastAddresses) > 0}
+	for one := range all.distinct {
+		s.recommended, s.plain, s.removes = s.recommended || one.recommended, s.plain || one.plain, s.removes || one.removes
+		s.hasNATServers = s.hasNATServers || one.hasNATServers
+		s.fences, s.direct, s.translates = s.fences || one.fences, s.direct || one.direct, s.translates || one.translates
+	}
+
 	if !s.recommended {
-		return Survey{}
+		return Survey{hasNATServers: s.hasNATServers}
 	}
+	return s
+}
 
-	s.anycast = len(d.AnycastAddresses) > 0
-	udp := udpHashesOf(d)
-	for name, v := range d.VirtualServers {
-		s.add(d, udp, &v, spec.RealServer{})
+// surveyOfService takes the running form of a virtual server.
+func surveyOfService(d spec.Desired, udp hashes, name string, v *spec.VirtualServer) Survey {
+	s := Survey{recommended: v.Recommended, plain: !v.Recommended, hasNATServers: len(NATServers(d, name)) > 0}
+	s.add(d, udp, v, spec.RealServer{})
 
-		for _, server := range d.RealServers[name] {
-			if hasOwnSettings := server.OnFailure != "" || server.DrainTimeout != nil || server.ForwardingMethod != ""; hasOwnSettings {
-				s.add(d, udp, &v, server)
-			}
+	for _, server := range d.RealServers[name] {
+		if hasOwnSettings := server.OnFailure != "" || server.DrainTimeout != nil || server.ForwardingMethod != ""; hasOwnSettings {
+			s.add(d, udp, v, server)
 		}
 	}
 	return s
@@ -71,6 +93,9 @@ func quiescesWithExpiry(d spec.Desired, udp hashes, v *spec.VirtualServer, serve
 }
 
 func isOff(setting *bool) bool { return setting != nil && !*setting }
+
+// HasNATServers spares the callers of NATServers a look at every virtual server.
+func (s Survey) HasNATServers() bool { return s.hasNATServers }
 
 // Fences reports whether a fence needs ExpireNodestConn, which then outranks other programs' services.
 func (s Survey) Fences() bool { return s.fences && !s.anycast }
@@ -140,7 +165,8 @@ func interfaceSysctl(family spec.Family, iface, setting string) string {
 
 // InterfaceSysctls returns the sysctls that the nat servers of some virtual servers need. Forwarding is enabled only on the
 // interfaces toward them, because the host-wide setting would also let clients reach them directly.
-func InterfaceSysctls(d spec.Desired, routes Routes, hasForceForwarding bool) []spec.DerivedSysctl {
+func InterfaceSysctls(d spec.Desired, host HostRoutes, hasForceForwarding bool) []spec.DerivedSysctl {
+	routes := sync.OnceValue(func() Routes { return RoutesOf(d, host) }) // only nat needs them
 	all := map[string]spec.DerivedSysctl{}
 	add := func(name string, value int, reason string) {
 		all[name] = spec.DerivedSysctl{Name: name, Value: value, Reason: reason}
@@ -153,7 +179,7 @@ func InterfaceSysctls(d spec.Desired, routes Routes, hasForceForwarding bool) []
 
 		interfaces := map[string]bool{}
 		for _, server := range NATServers(d, name) {
-			for _, iface := range routes.Toward(server) {
+			for _, iface := range routes().Toward(server) {
 				interfaces[iface] = true
 			}
 		}
@@ -161,7 +187,7 @@ func InterfaceSysctls(d spec.Desired, routes Routes, hasForceForwarding bool) []
 		// With source NAT, a server responds to the director's own address, which no redirect can change. IPv6 has no such setting.
 		var clientSide []string
 		if len(interfaces) > 0 && v.SourceNAT == nil && v.Address.Is4() {
-			clientSide = routes.Toward(v.Address)
+			clientSide = routes().Toward(v.Address)
 		}
 
 		for iface := range interfaces {

@@ -3,7 +3,6 @@ package rules
 import (
 	"slices"
 
-	"github.com/lvs-director/terraform-provider-lvs/internal/serving"
 	"github.com/lvs-director/terraform-provider-lvs/internal/spec"
 )
 
@@ -20,7 +19,7 @@ func (c Case) advise(d Decision) Decision {
 
 	c.Cause = Failover // no row advises a failover for this cause, so the recursion ends
 	request := Decide(c)
-	failsToo := c.Candidate.showsFailure() || slices.ContainsFunc(c.Holder.vips, serving.Troubled(c.Candidate.Director))
+	failsToo := c.Candidate.showsFailure() || c.Candidate.Troubled
 
 	switch {
 	case request.Outcome != Move:

@@ -97,7 +97,7 @@ func (e explainer) add(instance, holder string, r spec.Ruling) {
 // addHolder explains what a director holds. It asks the table once for each sync group.
 func (e explainer) addHolder(director string) {
 	s := e.cluster[director]
-	troubled := serving.Troubled(s)
+	index := serving.IndexOf(s)
 	hasEvidence := func(instance string) bool {
 		m := MemberOn(s, instance)
 		return m.Status.Ruling.Rule != "" || m.showsFailure()
@@ -105,7 +105,7 @@ func (e explainer) addHolder(director string) {
 
 	for _, group := range activeGroups(s) {
 		speaker := group[max(0, slices.IndexFunc(group, hasEvidence))]
-		for _, r := range e.rulings(director, speaker, troubled) {
+		for _, r := range e.rulings(director, speaker, index) {
 			for _, instance := range group {
 				e.add(instance, s.Name, r)
 			}
@@ -169,7 +169,7 @@ func activeGroups(s *spec.Snapshot) [][]string {
 }
 
 // rulings returns why a director keeps the VIPs of an instance. No rule explains a split brain.
-func (e explainer) rulings(director, instance string, troubled func(netip.Addr) bool) []spec.Ruling {
+func (e explainer) rulings(director, instance string, index *serving.Index) []spec.Ruling {
 	// The shortfalls are the expensive part, and a healthy cluster needs none.
 	object := spec.KindVRRPInstance.Named(instance)
 	r := Rank(e.cluster, director, object, func(string, []netip.Addr) serving.Shortfall { return serving.Shortfall{} })
@@ -179,7 +179,8 @@ func (e explainer) rulings(director, instance string, troubled func(netip.Addr) 
 	}
 
 	cause := inquiry
-	if holder.MayBeFailing() || slices.ContainsFunc(r.VIPs, troubled) {
+	holder.OnVIPs = index.ServicesOn(r.VIPs)
+	if holder.MayBeFailing() || index.IsTroubled(r.VIPs) {
 		cause = Yield
 	}
 

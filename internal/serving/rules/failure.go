@@ -56,7 +56,7 @@ func (c Case) failure() failure {
 }
 
 func (c Case) losesService() bool {
-	return serving.Lost(c.Holder.Director, c.Candidate.Director, c.Holder.vips) != ""
+	return serving.Lost(c.Holder.Director, c.Candidate.Director, c.Holder.OnVIPs) != ""
 }
 
 func (c Case) failureByYieldOn() failure {
@@ -84,7 +84,7 @@ func (c Case) unservedService() failure {
 	holder, candidate := c.Holder, c.Candidate
 	isWorse := holder.isWorseThan(candidate)
 
-	if service := serving.Rescued(holder.Director, candidate.Director, holder.vips); service != "" {
+	if service := serving.Rescued(holder.Director, candidate.Director, holder.OnVIPs); service != "" {
 		// No priority or request backs a yield, so it needs a passed check. A server without one proves nothing.
 		isProven := isWorse && serving.Proven(candidate.Director, service)
 		if c.Cause != Yield || isProven {
@@ -144,18 +144,8 @@ func (s Standing) ExcludedUnlike(other Standing) string {
 // MayBeFailing reports whether there is any sign that a holder does not serve. That moves nothing, because no other director
 // need do better and a filter may drop only a witness's probes. But it lifts damping, and calls for an explanation.
 func (s Standing) MayBeFailing() bool {
-	if s.showsFailure() {
-		return true
-	}
-
-	// Finding the services on some VIPs takes an index of all, so that waits until one is known to fail.
 	isUnreached := func(service string) bool { return witnessFails(s.Director.VirtualServers[service].Status.Path) }
-	for name := range s.Director.VirtualServers {
-		if isUnreached(name) {
-			return slices.ContainsFunc(serving.ServicesOn(s.Director, s.vips), isUnreached)
-		}
-	}
-	return false
+	return s.showsFailure() || slices.ContainsFunc(s.OnVIPs, isUnreached)
 }
 
 // showsFailure is MayBeFailing without the virtual servers.

@@ -225,7 +225,7 @@ func (c Case) candidateIsStarting() Decision {
 
 	// A preemption is in no hurry, so it waits for the holder's whole pool. But only a definite shortfall blocks it for good.
 	if c.Cause == Preemption {
-		checks = cmp.Or(checks, serving.Unsettled(c.Holder.Director, s.Director, s.vips))
+		checks = cmp.Or(checks, serving.Unsettled(c.Holder.Director, s.Director, c.Holder.OnVIPs))
 		switch left := MaxUncertain - c.Waited; {
 		case checks != "" && left > 0:
 			return wait(checks).after(left)
@@ -241,7 +241,7 @@ func (c Case) candidateIsStarting() Decision {
 	switch {
 	case checks != "":
 		return wait(checks)
-	case serving.Unchecked(s.Director, s.vips):
+	case serving.Unchecked(s.Director, s.OnVIPs):
 		return wait("its first health checks have not finished")
 	case s.Status.WaitsOnlyToPreempt() && !c.isRequestDespiteDamping():
 		// Only the candidate itself knows how far its connection sync and its first apply are.

@@ -113,7 +113,7 @@ func notArrived(c serving.Cluster, m spec.VIPMove) string {
 			if slices.Contains(before, to) {
 				continue
 			}
-			if service := serving.Lost(c[from], c[to], []netip.Addr{m.Address}); service != "" {
+			if service := serving.Lost(c[from], c[to], serving.ServicesOn(c[from], []netip.Addr{m.Address})); service != "" {
 				return fmt.Sprintf("director %s cannot serve virtual server %q", to, service)
 			}
 		}
