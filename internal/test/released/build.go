@@ -3,6 +3,9 @@
 package released
 
 import (
+	"context"
+	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -37,41 +40,58 @@ func Unavailable(t *testing.T) {
 	testmark.Unavailable(t, "release "+Version+" in the Git history")
 }
 
-// Build runs a script in a copy of the previous release's source, once per clone and name, and returns that directory. The
-// script gets the version as $RELEASE, and the current source as $ROOT. ok is false if the Git history lacks the release.
+// Build is Tree for a test. ok is false if the Git history lacks the release.
 func Build(t *testing.T, name, script string) (tree string, ok bool) {
 	t.Helper()
-	root := moduleRoot(t)
-	tree = filepath.Join(root, "bin", "released-"+Version, name)
-	built := filepath.Join(tree, ".built")
-	if _, err := os.Stat(built); err == nil {
-		return tree, true
+	tree, err := Tree(t.Context(), name, script)
+	if err != nil && !errors.Is(err, ErrNoHistory) {
+		t.Fatal(err)
 	}
-	if exec.CommandContext(t.Context(), "git", "-C", root, "cat-file", "-e", commit+"^{commit}").Run() != nil {
-		return "", false
+	return tree, err == nil
+}
+
+// ErrNoHistory means that the source is a shallow clone or an archive.
+var ErrNoHistory = errors.New("the Git history lacks release " + Version)
+
+// Tree runs a script in a copy of the previous release's source, once per clone and name, and returns that directory. The
+// script gets the version as $RELEASE, and the current source as $ROOT.
+func Tree(ctx context.Context, name, script string) (string, error) {
+	root, err := moduleRoot()
+	if err != nil {
+		return "", err
+	}
+
+	tree := filepath.Join(root, "bin", "released-"+Version, name)
+	if _, err := os.Stat(filepath.Join(tree, ".built")); err == nil {
+		return tree, nil
+	}
+	if exec.CommandContext(ctx, "git", "-C", root, "cat-file", "-e", commit+"^{commit}").Run() != nil {
+		return "", ErrNoHistory
 	}
 	if err := os.MkdirAll(tree, 0o755); err != nil {
-		t.Fatal(err)
+		return "", err
 	}
 
 	// Tests of several packages may need the same build at once.
 	steps := []string{"[ ! -e .built ] || exit 0", `git -C "$ROOT" archive ` + commit + " | tar -x", script, "touch .built"}
-	cmd := exec.CommandContext(t.Context(), "flock", "--close", tree, "bash", "-euo", "pipefail", "-c", strings.Join(steps, "\n"))
+	cmd := exec.CommandContext(ctx, "flock", "--close", tree, "bash", "-euo", "pipefail", "-c", strings.Join(steps, "\n"))
 	cmd.Dir, cmd.Env = tree, append(os.Environ(), "ROOT="+root, "RELEASE="+Version, "MAKEFLAGS=")
 	if output, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build the %s of release %s: %v\n%s", name, Version, err, output)
+		return "", fmt.Errorf("build the %s of release %s: %w\n%s", name, Version, err, output)
 	}
-	return tree, true
+	return tree, nil
 }
 
-func moduleRoot(t *testing.T) string {
-	t.Helper()
+func moduleRoot() (string, error) {
 	dir, err := os.Getwd()
-	for ; err == nil && dir != "/"; dir = filepath.Dir(dir) {
+	if err != nil {
+		return "", err
+	}
+
+	for ; dir != "/"; dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir
+			return dir, nil
 		}
 	}
-	t.Fatalf("find go.mod above the working directory: %v", err)
-	return ""
+	return "", errors.New("found no go.mod above the working directory")
 }

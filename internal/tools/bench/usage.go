@@ -1,8 +1,6 @@
 package bench
 
 import (
-	"path/filepath"
-	"strconv"
 	"syscall"
 	"time"
 
@@ -21,15 +19,7 @@ type Usage struct {
 
 // UsageOf adds up the processes of a process group. It skips those that exit meanwhile.
 func UsageOf(group int) (u Usage) {
-	entries, _ := filepath.Glob("/proc/[0-9]*")
-	for _, entry := range entries {
-		pid, err := strconv.Atoi(filepath.Base(entry))
-		if err != nil {
-			continue
-		}
-		if of, err := syscall.Getpgid(pid); err != nil || of != group {
-			continue
-		}
+	for _, pid := range membersOf(group) {
 		var ts unix.Timespec
 		if unix.ClockGettime(processClock(pid), &ts) == nil {
 			u.Time += time.Duration(ts.Nano())
@@ -39,6 +29,29 @@ func UsageOf(group int) (u Usage) {
 		u.Files += FilePages(pid)
 	}
 	return u
+}
+
+// WakeupsOf returns how often the threads of a process group have gone to sleep.
+func WakeupsOf(group int) (count uint64) {
+	for _, pid := range membersOf(group) {
+		threads, _ := procfs.AllThreads(pid) // the process may have exited
+		for _, thread := range threads {
+			if status, err := thread.NewStatus(); err == nil {
+				count += status.VoluntaryCtxtSwitches
+			}
+		}
+	}
+	return count
+}
+
+func membersOf(group int) (pids []int) {
+	processes, _ := procfs.AllProcs() // without /proc, the usage is zero
+	for _, p := range processes {
+		if of, err := syscall.Getpgid(p.PID); err == nil && of == group {
+			pids = append(pids, p.PID)
+		}
+	}
+	return pids
 }
 
 // clockTick is the unit of the times in /proc (USER_HZ).

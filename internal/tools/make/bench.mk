@@ -2,7 +2,7 @@
 
 # Each part writes a report to bin/bench. BENCH_NOTE='...' records conditions for the page, such as other load on the host.
 # The page publishes a comparison only if the last three runs (bench.Runs) are of one agent version, and agree.
-BENCHMARKS := vrrp tracker failures balancer reboot ipvs check nftables datapath overload api status witness discovery provider growth
+BENCHMARKS := vrrp tracker failures balancer reboot ipvs check nftables datapath overload api status witness discovery provider growth cost
 BENCH_PAGE  = $(GO) run ./internal/tools/bench/cmd/bench-page
 
 # A part that misses a bound is not published, so that it does not become the baseline. VERSION is fixed because publishing
@@ -104,10 +104,15 @@ bench-api: needed build memory-agent ## measure API throughput on an active dire
 	@$(GO) build -o bin/bench-api ./internal/tools/bench/cmd/bench-api && bin/bench-api $(BENCH)
 
 .PHONY: bench-provider
-bench-provider: terraform build memory-agent ## time plans of 500 real servers, of 500 services and of a group of 5,000 and, as root, verified applies and the cost of 200 services; BENCH='-parts group'
+bench-provider: terraform build memory-agent ## time plans of 500 real servers, of 500 services and of a group of 5,000 and, as root, verified applies; BENCH='-parts group'
 	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-provider ./internal/tools/bench/cmd/bench-provider/terraform-provider-empty && \
 	  bin/bench-provider -terraform '$(TERRAFORM)' $(BENCH)
 
 .PHONY: bench-growth
 bench-growth: build ## measure how the agent's CPU time scales with the number of objects (order 1 is linear); BENCH='-parts services -larger 10'
 	@$(GO) build -o bin/bench-growth ./internal/tools/bench/cmd/bench-growth && bin/bench-growth $(BENCH)
+
+.PHONY: bench-cost
+bench-cost: NEEDED += time:time
+bench-cost: needed terraform build memory-agent ## compare an idle pair, and the growth for ten times the services, with the previous release and keepalived (as root); BENCH='-parts idle'
+	@$(GO) build -o bin/ ./internal/tools/bench/cmd/bench-cost && bin/bench-cost -terraform '$(TERRAFORM)' $(BENCH)

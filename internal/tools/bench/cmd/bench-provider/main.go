@@ -1,7 +1,6 @@
 // Command bench-provider measures the provider with the real terraform binary and two in-memory agents. It compares a
 // plan of many real servers with that of an empty provider with the same schema, and measures a very large group. As
-// root, it also measures verified applies, and how the provider's memory and the agents' CPU time grow with the number of
-// services. It prints result tables, and exits with status 1 if a bound is missed.
+// root, it also measures verified applies. It prints result tables, and exits with status 1 if a bound is missed.
 package main
 
 import (
@@ -16,17 +15,15 @@ import (
 
 // settings are the flags.
 type settings struct {
-	bin, terraform  string
-	parts           *bench.Parts
-	servers, pool   int
-	services, scale int
-	times           int
+	bin, terraform string
+	parts          *bench.Parts
+	servers, pool  int
+	services       int
+	times          int
 }
 
 // parts are the parts that can be measured, in that order.
-func parts() []string {
-	return []string{"servers", "services", "group", "verify", "scale-groups", "scale-servers"}
-}
+func parts() []string { return []string{"servers", "services", "group", "verify"} }
 
 func main() { bench.Main("bench-provider", run) }
 
@@ -43,7 +40,6 @@ func run(ctx context.Context) (status int, err error) {
 	return s.parts.Measure(ctx, wanted, func(ctx context.Context, part string, r *bench.Report) error {
 		return measure(ctx, s, filepath.Join(dir, part), r, map[string]func(context.Context, *cluster, *bench.Report) error{
 			"servers": measureServers, "services": measureServices, "group": measureGroup, "verify": measureVerification,
-			"scale-groups": measureScale(serversAsGroup), "scale-servers": measureScale(serversAsResources),
 		}[part])
 	})
 }
@@ -66,13 +62,12 @@ func readFlags() (s settings, wanted []string, err error) {
 	flag.StringVar(&s.terraform, "terraform", "terraform", "Terraform's program, or OpenTofu's")
 	usual := parts()
 	if os.Geteuid() != 0 {
-		usual = usual[:3] // the others create network namespaces
+		usual = usual[:3] // the last one creates network namespaces
 	}
 	s.parts = bench.PartsFlag("provider", parts(), usual)
 	flag.IntVar(&s.servers, "servers", 500, "real servers of the parts servers and verify")
 	flag.IntVar(&s.services, "services", 500, "virtual servers of the part services")
 	flag.IntVar(&s.pool, "pool", 5000, "real servers of the part group")
-	flag.IntVar(&s.scale, "scale", 200, "virtual servers of the parts scale-groups and scale-servers, which also measure a tenth as many")
 	flag.IntVar(&s.times, "times", 3, "how often a command is run")
 	flag.Parse()
 	if wanted, err = s.parts.Wanted(); err != nil {
@@ -80,9 +75,6 @@ func readFlags() (s settings, wanted []string, err error) {
 	}
 	if min(s.servers, s.services, s.pool, s.times) < 1 || max(s.servers, s.services, s.pool) > 60000 {
 		return s, nil, errors.New("-servers, -services and -pool are 1 to 60000, -times 1 or more")
-	}
-	if s.scale < scaleFactor || s.scale > 60000 || s.scale%scaleFactor != 0 {
-		return s, nil, errors.New("-scale is a multiple of 10 from 10 to 60000")
 	}
 	s.bin, err = filepath.Abs(s.bin)
 	return s, wanted, err
