@@ -69,7 +69,7 @@ func objectCases() map[string]objectCase {
 
 	instance := spec.DefaultVRRPInstance()
 	instance.VirtualRouterID, instance.Interface, instance.VirtualAddresses = 51, "eth0", prefixesOf("192.0.2.100/24")
-	instance.Recommended, instance.ChecksumCompatibility = true, "" // a recommended object stores no omitted default
+	instance.Recommended, instance.ChecksumCompatibility, instance.AcceptMode = true, "", nil // a recommended object stores no omitted default
 	instanceUpdated, instanceChanged := instance, instance
 	instanceUpdated.VirtualRouterID, instanceChanged.VirtualRouterID = 52, 99
 
